@@ -5,9 +5,8 @@ public sealed class FlockCounters
 {
     private const int Kinds = 64;
 
-    private readonly long[] _datagramsOf = new long[Kinds];
-    private readonly long[] _bytesOf = new long[Kinds];
     private readonly long[] _rejected = new long[Enum.GetValues<RejectReason>().Length];
+    private ByKind _sent;
 
     /// <summary>Datagrams that were read and used.</summary>
     public long Accepted { get; internal set; }
@@ -16,10 +15,10 @@ public sealed class FlockCounters
     public long Sent { get; private set; }
 
     /// <summary>Datagrams made of one kind of message; the numbers are those of <c>docs/protocols/flock.md</c>.</summary>
-    public long DatagramsOf(int kind) => _datagramsOf[kind];
+    public long DatagramsOf(int kind) => _sent[kind].Datagrams;
 
     /// <summary>Their bytes, without the headers of the network.</summary>
-    public long BytesOf(int kind) => _bytesOf[kind];
+    public long BytesOf(int kind) => _sent[kind].Bytes;
 
     /// <summary>Probes of unknown addresses among <see cref="Sent"/>.</summary>
     public long Probed { get; internal set; }
@@ -57,9 +56,15 @@ public sealed class FlockCounters
     internal void CountSent(byte kind, int bytes)
     {
         Sent++;
-        _datagramsOf[kind % Kinds]++;
-        _bytesOf[kind % Kinds] += bytes;
+        _sent[kind % Kinds].Datagrams++;
+        _sent[kind % Kinds].Bytes += bytes;
     }
 
     internal void Reject(RejectReason reason) => _rejected[(int)reason]++;
+
+    [System.Runtime.CompilerServices.InlineArray(Kinds)]
+    private struct ByKind
+    {
+        private (long Datagrams, long Bytes) _first;
+    }
 }

@@ -118,7 +118,7 @@ internal sealed class FlockState
     }
 
     /// <summary>The outbox of the call under way.</summary>
-    public FlockOutbox Outbox { get; set; } = new();
+    public FlockOutbox Outbox { get => field ??= new(); set; }
 
     /// <summary>While it lies ahead, this node judges nobody: it did not run, and what it missed says nothing of others.</summary>
     public Instant AbstainsUntil { get; set; }

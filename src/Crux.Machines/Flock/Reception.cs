@@ -26,7 +26,7 @@ internal sealed class Reception(
     public bool TryTake(NetAddress from, ReadOnlySpan<byte> datagram, out RejectReason reason)
     {
         (IsPlain, WasHello) = (false, false);
-        if (!state.Gate.TryOpen(state.Now, from, datagram, out var header, out var payload, out reason))
+        if (!state.Gate.TryOpen(state.Now, from, datagram, state.Outbox.Opened, out var header, out var payload, out reason))
             return false;
         var reader = new WireReader(payload);
         var kind = (MessageKind)reader.Byte();

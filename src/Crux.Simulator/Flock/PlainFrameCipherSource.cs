@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Crux.Machines.Flock.Keys;
 
 namespace Crux.Simulator.Flock;
@@ -5,9 +6,35 @@ namespace Crux.Simulator.Flock;
 /// <summary>Makes ciphers that hide nothing and still tell a right frame from a wrong one.</summary>
 public sealed class PlainFrameCipherSource : IFrameCipherSource
 {
+    private const int BlockBytes = 64;
+    private const byte InnerPad = 0x36, OuterPad = 0x5C;
+
+    // The library looks its algorithms up by name for each new HMAC key, which takes several times as long as the hashing.
+    [ThreadStatic]
+    private static IncrementalHash? _sha;
+
     /// <inheritdoc/>
     public IFrameCipher Create(ReadOnlySpan<byte> key) => new PlainFrameCipher(key);
 
     /// <inheritdoc/>
     public IFrameCipher Derive(ReadOnlySpan<byte> secret, ReadOnlySpan<byte> purpose) => new PlainFrameCipher(secret, purpose);
+
+    /// <inheritdoc/>
+    public void Authenticate(ReadOnlySpan<byte> key, ReadOnlySpan<byte> text, Span<byte> mac)
+    {
+        Hash(key, InnerPad, text, mac);
+        Hash(key, OuterPad, mac, mac);
+    }
+
+    private static void Hash(ReadOnlySpan<byte> key, byte pad, ReadOnlySpan<byte> text, Span<byte> hash)
+    {
+        Span<byte> padded = stackalloc byte[BlockBytes + text.Length];
+        padded.Fill(pad);
+        for (var i = 0; i < key.Length; i++)
+            padded[i] ^= key[i];
+        text.CopyTo(padded[BlockBytes..]);
+        var sha = _sha ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        sha.AppendData(padded);
+        sha.GetHashAndReset(hash);
+    }
 }

@@ -8,6 +8,9 @@ internal sealed class WitnessedCipher(IFrameCipher inner, WitnessedCipherSource 
 {
     private SealLedger? _ledger;
 
+    /// <summary>Stands for its key.</summary>
+    public UInt128 Key => key;
+
     public void Seal(ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> associated, Span<byte> text, Span<byte> tag)
     {
         _ledger ??= source.LedgerOf(key);

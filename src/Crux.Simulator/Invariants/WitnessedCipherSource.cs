@@ -9,14 +9,12 @@ namespace Crux.Simulator.Invariants;
 /// <remarks>Thread-safe as far as each key is one node's.</remarks>
 internal sealed class WitnessedCipherSource(IFrameCipherSource inner, Action<string> tell) : IFrameCipherSource
 {
-    /// <summary>Ciphers that all who want them have in common; beyond it, those that nobody wanted of late are made again.</summary>
+    /// <summary>Places for ciphers that all who want them have in common. A key has one place, and who finds another's there makes its own again.</summary>
     private const int MaxShared = 1 << 16;
 
     // A plain one is nothing but its key: a sender's is one object for its thousands of receivers, which stays in the processor's cache.
-    private readonly bool _shares = inner is PlainFrameCipherSource;
+    private readonly WitnessedCipher?[]? _shared = inner is PlainFrameCipherSource ? new WitnessedCipher?[MaxShared] : null;
     private readonly Lock _gate = new();
-    private Dictionary<UInt128, IFrameCipher> _recent = [];
-    private Dictionary<UInt128, IFrameCipher> _former = [];
     private readonly Dictionary<UInt128, SealLedger> _ledgers = [];
 
     public IFrameCipher Create(ReadOnlySpan<byte> key) => new WitnessedCipher(inner.Create(key), this, NameOf(key, 0));
@@ -24,20 +22,15 @@ internal sealed class WitnessedCipherSource(IFrameCipherSource inner, Action<str
     public IFrameCipher Derive(ReadOnlySpan<byte> secret, ReadOnlySpan<byte> purpose)
     {
         var key = NameOf(purpose, NameOf(secret, 1));
-        if (!_shares)
+        if (_shared is null)
             return new WitnessedCipher(inner.Derive(secret, purpose), this, key);
-        lock (_gate)
-        {
-            if (_recent.TryGetValue(key, out var cipher))
-                return cipher;
-            if (!_former.Remove(key, out cipher))
-                cipher = new WitnessedCipher(inner.Derive(secret, purpose), this, key);
-            if (_recent.Count == MaxShared)
-                (_former, _recent) = (_recent, []);
-            _recent.Add(key, cipher);
-            return cipher;
-        }
+        ref var place = ref _shared[(ulong)key % MaxShared];
+        if (Volatile.Read(ref place) is not { } cipher || cipher.Key != key)
+            Volatile.Write(ref place, cipher = new WitnessedCipher(inner.Derive(secret, purpose), this, key));
+        return cipher;
     }
+
+    public void Authenticate(ReadOnlySpan<byte> key, ReadOnlySpan<byte> text, Span<byte> mac) => inner.Authenticate(key, text, mac);
 
     public SealLedger LedgerOf(UInt128 key)
     {
@@ -56,7 +49,7 @@ internal sealed class WitnessedCipherSource(IFrameCipherSource inner, Action<str
         for (var rest = bytes; rest.Length >= sizeof(ulong); rest = rest[sizeof(ulong)..])
         {
             var word = BinaryPrimitives.ReadUInt64LittleEndian(rest);
-            (high, low) = (Mix.Two(high, word), Mix.Two(low, word));
+            (high, low) = (Mix.One(high ^ word), Mix.One(low + word));
         }
         return new UInt128(high, low);
     }

@@ -60,7 +60,7 @@ internal sealed class Insider : IDisposable
     /// <summary>Answers a hello that was meant for it: the asking node was evicted, and has to prove for so long that it is well. False where that was no hello.</summary>
     public bool Deny(TestNode to, byte[] hello, TimeSpan proof)
     {
-        if (!_gate.TryOpen(_flock.Now, to.Address, hello, out _, out var payload, out _) || payload[0] != (byte)MessageKind.Hello)
+        if (!_gate.TryOpen(_flock.Now, to.Address, hello, new byte[FrameHeader.MaxPayloadBytes], out _, out var payload, out _) || payload[0] != (byte)MessageKind.Hello)
             return false;
         var message = new WireWriter(new byte[FrameHeader.MaxPayloadBytes]);
         message.Byte((byte)MessageKind.Challenge);

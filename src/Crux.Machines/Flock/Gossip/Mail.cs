@@ -7,12 +7,12 @@ namespace Crux.Machines.Flock.Gossip;
 /// <summary>Composes one payload at a time and seals it for whoever is to get it.</summary>
 internal sealed class Mail(FlockState state)
 {
-    private readonly byte[] _scratch = new byte[FrameHeader.MaxPayloadBytes];
+    private byte[] Draft => state.Outbox.Draft;
 
     /// <summary>Starts a payload; the one before it is gone.</summary>
     public WireWriter Write(MessageKind kind)
     {
-        var writer = new WireWriter(_scratch);
+        var writer = new WireWriter(Draft);
         writer.Byte((byte)kind);
         return writer;
     }
@@ -39,10 +39,10 @@ internal sealed class Mail(FlockState state)
         var frame = state.Outbox.Reserve();
         if (frame.IsEmpty)
             return;
-        var length = state.Gate.Seal(state.Now, to, null, _scratch.AsSpan(0, message.Length), frame, hasBeacon: true);
+        var length = state.Gate.Seal(state.Now, to, null, Draft.AsSpan(0, message.Length), frame, hasBeacon: true);
         length += beacons.Write(frame, frame[length..]);
         state.Outbox.Commit(to, reach, length);
-        state.Counters.CountSent(_scratch[0], length);
+        state.Counters.CountSent(Draft[0], length);
     }
 
     private void Seal(NetAddress to, ulong? salt, Reach reach, int length, Keys.Generation? under = null)
@@ -50,8 +50,8 @@ internal sealed class Mail(FlockState state)
         var frame = state.Outbox.Reserve();
         if (frame.IsEmpty)
             return;
-        var bytes = state.Gate.Seal(state.Now, to, salt, _scratch.AsSpan(0, length), frame, under);
+        var bytes = state.Gate.Seal(state.Now, to, salt, Draft.AsSpan(0, length), frame, under);
         state.Outbox.Commit(to, reach, bytes);
-        state.Counters.CountSent(_scratch[0], bytes);
+        state.Counters.CountSent(Draft[0], bytes);
     }
 }

@@ -7,7 +7,7 @@ namespace Crux.Machines.Flock.Keys;
 /// Proof of address without state: a MAC under a key that only this boot knows, over purpose, address, salt and coarse time.
 /// Who sends it back has received it.
 /// </summary>
-internal sealed class CookieJar(ReadOnlySpan<byte> key)
+internal sealed class CookieJar(ReadOnlySpan<byte> key, IFrameCipherSource ciphers)
 {
     public const int CookieBytes = 16;
 
@@ -42,7 +42,7 @@ internal sealed class CookieJar(ReadOnlySpan<byte> key)
         BinaryPrimitives.WriteUInt64BigEndian(text[19..], salt);
         BinaryPrimitives.WriteInt64BigEndian(text[27..], epoch);
         Span<byte> mac = stackalloc byte[HMACSHA256.HashSizeInBytes];
-        HMACSHA256.HashData(_key, text, mac);
+        ciphers.Authenticate(_key, text, mac);
         mac[..CookieBytes].CopyTo(cookie);
     }
 }

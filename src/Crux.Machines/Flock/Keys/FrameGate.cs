@@ -34,7 +34,6 @@ internal sealed class FrameGate : IDisposable
     private readonly Sender _own;
     private readonly TokenBucket _derivations = new(DerivationBurst, DerivationsPerSecond);
     private readonly TokenBucket _renewals = new(RenewalBurst, RenewalsPerSecond);
-    private readonly byte[] _plain = new byte[FrameHeader.MaxPayloadBytes];
     private readonly Func<NetAddress, ulong, bool> _isMember;
     private ulong _counter;
 
@@ -44,13 +43,15 @@ internal sealed class FrameGate : IDisposable
             throw new ArgumentException($"A boot secret has {FlockSelf.BootSecretBytes} bytes.", nameof(self));
         (_self, _ciphers, _isMember) = (self.Address, ciphers, isMember);
         Joining = new JoinTier(credentials, ciphers);
-        _senders = new SenderTable(maxMembers + MaxStrangers, isMember);
+        Span<byte> tableSecret = stackalloc byte[sizeof(ulong)];
+        HKDF.Expand(HashAlgorithmName.SHA256, self.BootSecret.Span, tableSecret, "crux senders v1"u8);
+        _senders = new SenderTable(maxMembers + MaxStrangers, isMember, BinaryPrimitives.ReadUInt64BigEndian(tableSecret));
         Span<byte> nonce = stackalloc byte[BootSalt.NonceBytes];
         BootSalt.NonceOf(self.BootSecret.Span, nonce);
         Salt = BootSalt.Of(self.Id, self.Address, nonce);
         Span<byte> cookieKey = stackalloc byte[HMACSHA256.HashSizeInBytes];
         HKDF.Expand(HashAlgorithmName.SHA256, self.BootSecret.Span, cookieKey, "crux cookie v1"u8);
-        Cookies = new CookieJar(cookieKey);
+        Cookies = new CookieJar(cookieKey, ciphers);
         _own = new Sender(Salt);
     }
 
@@ -115,9 +116,9 @@ internal sealed class FrameGate : IDisposable
         return payload.Length + FrameHeader.OverheadBytes;
     }
 
-    /// <summary>Opens a datagram; <paramref name="payload"/> holds until the next call.</summary>
+    /// <summary>Opens a datagram; <paramref name="payload"/> is a part of <paramref name="room"/>, which has <see cref="FrameHeader.MaxPayloadBytes"/>.</summary>
     public bool TryOpen(
-        Instant now, NetAddress from, ReadOnlySpan<byte> datagram, out FrameHeader header, out ReadOnlySpan<byte> payload, out RejectReason reason)
+        Instant now, NetAddress from, ReadOnlySpan<byte> datagram, Span<byte> room, out FrameHeader header, out ReadOnlySpan<byte> payload, out RejectReason reason)
     {
         header = default;
         payload = default;
@@ -149,7 +150,7 @@ internal sealed class FrameGate : IDisposable
             return false;
         if (!TryChooseKey(now, from, header, out var generation, out var epoch, out reason))
             return false;
-        return TryOpenWith(now, from, datagram, header, known, joinFloor, generation, epoch, out payload, out reason);
+        return TryOpenWith(now, from, datagram, header, known, joinFloor, generation, epoch, room, out payload, out reason);
     }
 
     /// <summary>Whether a boot has spoken with a key of the flock's own.</summary>
@@ -208,7 +209,7 @@ internal sealed class FrameGate : IDisposable
 
     private bool TryOpenWith(
         Instant now, NetAddress from, ReadOnlySpan<byte> datagram, FrameHeader header, Sender? known, ulong joinFloor, Generation? generation, long epoch,
-        out ReadOnlySpan<byte> payload, out RejectReason reason)
+        Span<byte> room, out ReadOnlySpan<byte> payload, out RejectReason reason)
     {
         payload = default;
         reason = RejectReason.TooManySenders;
@@ -218,14 +219,14 @@ internal sealed class FrameGate : IDisposable
         reason = RejectReason.NotAuthentic;
         var cipher = cached ?? CipherOf(now, generation, epoch, header.Salt);
         Trials++;
-        if (!TryDecrypt(cipher, from, datagram, header, out payload))
+        if (!TryDecrypt(cipher, from, datagram, header, room, out payload))
         {
             if (cached is null)
                 cipher.Dispose();
             return false;
         }
         if (known is null)
-            _senders.Add(now, known = new Sender(header.Salt) { Address = from, JoinFloor = joinFloor, JoinCounter = joinFloor });
+            _senders.Add(now, known = new Sender(header.Salt) { Address = from, JoinFloor = joinFloor });
         if (cached is null)
             known.Keep(header.Generation, epoch, cipher);
         if (known.Address != from)
@@ -249,7 +250,7 @@ internal sealed class FrameGate : IDisposable
     // While two lineages merge, each is spoken to as it speaks; else everybody holds what is active.
     private Generation? TongueOf(ulong salt)
     {
-        if (_senders.Peek(salt) is not { Tongue: not 0 } peer || peer.Tongue == Ring.Active?.Id.Tag)
+        if (Ring.Count == (Ring.Active is null ? 0 : 1) || _senders.Peek(salt) is not { Tongue: not 0 } peer || peer.Tongue == Ring.Active?.Id.Tag)
             return Ring.Active;
         // Also by who has none in use yet: it would wait for the other to hold those that come, and the other hears no frame without.
         return Ring.Find(peer.Tongue) is { Time.IsKnown: true } theirs && Ring.Lineage != 0 && theirs.Id.Lineage != Ring.Lineage ? theirs : Ring.Active;
@@ -269,15 +270,15 @@ internal sealed class FrameGate : IDisposable
     private IFrameCipher CipherOf(Instant now, Generation? generation, long epoch, ulong salt) =>
         generation is null ? Joining.CipherFor(salt, (ushort)epoch, Ring) : generation.CipherFor(now, epoch, salt, _ciphers);
 
-    private bool TryDecrypt(IFrameCipher cipher, NetAddress from, ReadOnlySpan<byte> datagram, FrameHeader header, out ReadOnlySpan<byte> payload)
+    private bool TryDecrypt(IFrameCipher cipher, NetAddress from, ReadOnlySpan<byte> datagram, FrameHeader header, Span<byte> room, out ReadOnlySpan<byte> payload)
     {
         Span<byte> associated = stackalloc byte[MaxAssociatedBytes];
         associated = Associate(datagram, header, Salt, from, _self, associated);
         Span<byte> nonce = stackalloc byte[IFrameCipher.NonceBytes];
         BinaryPrimitives.WriteUInt64BigEndian(nonce[4..], header.Counter);
         var text = datagram[FrameHeader.SizeBytes..^IFrameCipher.TagBytes];
-        payload = _plain.AsSpan(0, text.Length);
-        return cipher.TryOpen(nonce, associated, text, datagram[^IFrameCipher.TagBytes..], _plain.AsSpan(0, text.Length));
+        payload = room[..text.Length];
+        return cipher.TryOpen(nonce, associated, text, datagram[^IFrameCipher.TagBytes..], room[..text.Length]);
     }
 
     private static Span<byte> Associate(ReadOnlySpan<byte> frame, FrameHeader header, ulong receiverSalt, NetAddress from, NetAddress to, Span<byte> associated)

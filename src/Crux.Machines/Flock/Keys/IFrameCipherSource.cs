@@ -20,4 +20,7 @@ public interface IFrameCipherSource
         CryptographicOperations.ZeroMemory(key);
         return cipher;
     }
+
+    /// <summary>HMAC-SHA-256 (RFC 2104) under a key of <see cref="KeyBytes"/>. A simulation of thousands has a faster way to the same bytes.</summary>
+    void Authenticate(ReadOnlySpan<byte> key, ReadOnlySpan<byte> text, Span<byte> mac) => HMACSHA256.HashData(key, text, mac);
 }

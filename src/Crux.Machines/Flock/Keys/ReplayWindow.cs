@@ -9,13 +9,17 @@ internal struct ReplayWindow
 {
     public const int SizeBits = 1024;
 
-    // As many counters are kept as they are, for those who speak only once or twice.
+    // As many counters are kept by how far they lie behind the highest, for those who speak only once or twice.
     private const int Few = 4;
 
-    private Counters _few;
-    private int _count;
     private Seen? _seen;
     private ulong _highest;
+
+    // One more than the distance: 0 is a place that is free.
+    private Distances _few;
+
+    /// <summary>The highest counter that was seen; 0 where none was.</summary>
+    public readonly ulong Highest => _highest;
 
     /// <summary>Whether this counter is new, as far as the window can tell.</summary>
     public readonly bool IsFresh(ulong counter)
@@ -24,40 +28,46 @@ internal struct ReplayWindow
             return true;
         if (_highest - counter >= SizeBits)
             return false;
-        return _seen is null ? !IsAmongFew(counter) : (_seen.Words[Word(counter)] & Bit(counter)) == 0;
+        return _seen is null ? !_few[..].Contains(DistanceOf(counter)) : (_seen.Words[Word(counter)] & Bit(counter)) == 0;
     }
 
-    /// <summary>Notes a counter whose frame has been authenticated.</summary>
+    /// <summary>Notes a fresh counter whose frame has been authenticated.</summary>
     public void Mark(ulong counter)
     {
-        if (_seen is null && _count < Few)
-        {
-            _few[_count++] = counter;
-            _highest = Math.Max(_highest, counter);
+        if (_seen is null && TryMarkAmongFew(counter))
             return;
-        }
-        if (_seen is null)
-            Widen();
-        MarkIn(_seen!.Words, counter);
+        MarkIn((_seen ??= Widen()).Words, counter);
     }
 
-    private readonly bool IsAmongFew(ulong counter)
+    private readonly ushort DistanceOf(ulong counter) => (ushort)(_highest - counter + 1);
+
+    // Who falls out of the window makes room: so a member that speaks to this one now and then never needs more.
+    private bool TryMarkAmongFew(ulong counter)
     {
-        for (var i = 0; i < _count; i++)
+        var ahead = counter > _highest ? counter - _highest : 0;
+        var free = -1;
+        _highest += ahead;
+        for (var i = 0; i < Few; i++)
         {
-            if (_few[i] == counter)
-                return true;
+            if (_few[i] != 0 && _few[i] + ahead <= SizeBits)
+                _few[i] += (ushort)ahead;
+            else
+                (_few[i], free) = (0, i);
         }
-        return false;
+        if (free >= 0)
+            _few[free] = DistanceOf(counter);
+        return free >= 0;
     }
 
-    private void Widen()
+    private readonly Seen Widen()
     {
-        _seen = new Seen();
-        _few[.._count].Sort();
-        _highest = 0;
-        foreach (var counter in _few[.._count])
-            MarkIn(_seen.Words, counter);
+        var seen = new Seen();
+        foreach (var distance in _few)
+        {
+            var counter = _highest + 1 - distance;
+            seen.Words[Word(counter)] |= Bit(counter);
+        }
+        return seen;
     }
 
     private void MarkIn(Span<ulong> seen, ulong counter)
@@ -94,9 +104,9 @@ internal struct ReplayWindow
     private static ulong Bit(ulong counter) => 1UL << (int)(counter % 64);
 
     [System.Runtime.CompilerServices.InlineArray(Few)]
-    private struct Counters
+    private struct Distances
     {
-        private ulong _first;
+        private ushort _first;
     }
 
     [System.Runtime.CompilerServices.InlineArray(SizeBits / 64)]

@@ -10,10 +10,10 @@ internal sealed class Sender(ulong salt) : IDisposable
     public ReplayWindow Window;
 
     // With the flock's own keys, apart from those: who has no more than the flock file must not use up what members count by.
-    private TransientWindow? _transient;
-    private Kept _first;
-    private Kept[]? _others;
-    private int _next;
+    private ReplayWindow _transient;
+    private Instant _spokeAt = Instant.Never;
+    private Kept _newest;
+    private Kept[]? _older;
 
     public ulong Salt { get; } = salt;
 
@@ -24,10 +24,14 @@ internal sealed class Sender(ulong salt) : IDisposable
     public Instant HeardAt { get; set; }
 
     /// <summary>When a frame of it that is bound to this boot was; null where none was.</summary>
-    public Instant? SpokeAt { get; set; }
+    public Instant? SpokeAt
+    {
+        get => _spokeAt == Instant.Never ? null : _spokeAt;
+        set => _spokeAt = value ?? Instant.Never;
+    }
 
     /// <summary>The highest counter that it used with the join key. That key outlives every window, so nothing up to here is taken once the window is gone.</summary>
-    public ulong JoinCounter { get; set; }
+    public ulong JoinCounter => Math.Max(JoinFloor, Window.Highest);
 
     /// <summary>Its frames with the join key up to this counter were taken, or are too old, before this window began.</summary>
     public ulong JoinFloor { get; set; }
@@ -41,32 +45,30 @@ internal sealed class Sender(ulong salt) : IDisposable
     /// <summary>It is somewhere else, and what was heard so far in the join tier was perhaps another.</summary>
     public void Begin(NetAddress from, ulong joinFloor)
     {
-        (Address, Window, JoinCounter, JoinFloor) = (from, default, joinFloor, joinFloor);
+        (Address, Window, JoinFloor) = (from, default, joinFloor);
         (SpokeAt, Tongue) = (null, 0);
     }
 
     /// <summary>Whether a frame with a key of the flock's own is a replay.</summary>
-    public bool HasSeen(ulong counter) => _transient?.Window.IsFresh(counter) == false;
+    public bool HasSeen(ulong counter) => !_transient.IsFresh(counter);
 
     /// <summary>Notes the counter of a frame that has been authenticated.</summary>
     public void Mark(in Codec.FrameHeader header)
     {
         if (header.IsTransient)
-        {
-            (_transient ??= new TransientWindow()).Window.Mark(header.Counter);
-            return;
-        }
-        Window.Mark(header.Counter);
-        JoinCounter = Math.Max(JoinCounter, header.Counter);
+            _transient.Mark(header.Counter);
+        else
+            Window.Mark(header.Counter);
     }
 
     public IFrameCipher? Find(ushort generation, long epoch)
     {
-        if (_first.Is(generation, epoch))
-            return _first.Cipher;
-        foreach (var kept in _others ?? [])
+        var key = KeyOf(generation, epoch);
+        if (_newest.Key == key)
+            return _newest.Cipher;
+        foreach (var kept in _older.AsSpan())
         {
-            if (kept.Is(generation, epoch))
+            if (kept.Key == key)
                 return kept.Cipher;
         }
         return null;
@@ -75,29 +77,26 @@ internal sealed class Sender(ulong salt) : IDisposable
     /// <summary>Keeps a cipher under which a tag has verified; the oldest of three makes room.</summary>
     public void Keep(ushort generation, long epoch, IFrameCipher cipher)
     {
-        ref var kept = ref _first;
-        if (_next > 0)
-            kept = ref (_others ??= new Kept[KeptCiphers - 1])[_next - 1];
-        kept.Cipher?.Dispose();
-        kept = new Kept(generation, epoch, cipher);
-        _next = (_next + 1) % KeptCiphers;
+        if (_newest.Cipher is not null)
+        {
+            Span<Kept> older = _older ??= new Kept[KeptCiphers - 1];
+            older[^1].Cipher?.Dispose();
+            older[..^1].CopyTo(older[1..]);
+            older[0] = _newest;
+        }
+        _newest = new Kept(KeyOf(generation, epoch), cipher);
     }
 
     public void Dispose()
     {
-        _first.Cipher?.Dispose();
-        foreach (var kept in _others ?? [])
+        _newest.Cipher?.Dispose();
+        foreach (var kept in _older.AsSpan())
             kept.Cipher?.Dispose();
-        (_first, _others) = (default, null);
+        (_newest, _older) = (default, null);
     }
 
-    private sealed class TransientWindow
-    {
-        public ReplayWindow Window;
-    }
+    // Epochs end far below 2^47.
+    private static long KeyOf(ushort generation, long epoch) => (epoch << 16) | generation;
 
-    private readonly record struct Kept(ushort Generation, long Epoch, IFrameCipher? Cipher)
-    {
-        public bool Is(ushort generation, long epoch) => Cipher is not null && Generation == generation && Epoch == epoch;
-    }
+    private readonly record struct Kept(long Key, IFrameCipher? Cipher);
 }

@@ -162,7 +162,7 @@ public sealed class FrameGateTests
     public void The_table_of_senders_is_bounded_and_keeps_members()
     {
         var member = 5ul;
-        using var table = new SenderTable(8, (_, salt) => salt == member);
+        using var table = new SenderTable(8, (_, salt) => salt == member, secret: 1);
         for (var salt = 1ul; salt <= 100; salt++)
             table.Add(Now, new Sender(salt));
         Assert.Equal(8, table.Count);
@@ -193,10 +193,28 @@ public sealed class FrameGateTests
         }
     }
 
+    /// <summary>In steps of which the window's width is a multiple, and beside them: so its edge is met, before it has a bitmap and after.</summary>
+    [Fact]
+    public void The_replay_window_of_who_speaks_seldom_forgets_nothing_within_its_width()
+    {
+        var random = new SeededRandom(4);
+        for (var story = 0; story < 2_000; story++)
+        {
+            var (window, seen) = (new ReplayWindow(), new SortedSet<ulong>());
+            for (var step = 0; step < 20; step++)
+            {
+                var counter = (ulong)Math.Max(1, (long)seen.Max + (256 * (random.Next(9) - 4)) + random.Next(3) - 1);
+                Assert.Equal(!seen.Contains(counter) && counter + ReplayWindow.SizeBits > seen.Max, window.IsFresh(counter));
+                if (window.IsFresh(counter) && seen.Add(counter))
+                    window.Mark(counter);
+            }
+        }
+    }
+
     [Fact]
     public void A_cookie_holds_for_its_address_purpose_and_time_only()
     {
-        var jar = new CookieJar(new byte[32]);
+        var jar = new CookieJar(new byte[32], new AesFrameCipherSource());
         var cookie = new byte[CookieJar.CookieBytes];
         jar.Bake(Now, CookiePurpose.Challenge, TestFlock.AddressOf(1), 5, cookie);
         Assert.True(jar.Holds(Now, CookiePurpose.Challenge, TestFlock.AddressOf(1), 5, cookie));
@@ -273,5 +291,5 @@ public sealed class FrameGateTests
     }
 
     private static RejectReason? Open(FrameGate gate, int from, byte[] frame, Instant? at = null, byte[]? said = null) =>
-        gate.TryOpen(at ?? Now, TestFlock.AddressOf(from), frame, out _, out var payload, out var reason) && payload.SequenceEqual(said ?? Said) ? null : reason;
+        gate.TryOpen(at ?? Now, TestFlock.AddressOf(from), frame, new byte[FrameHeader.MaxPayloadBytes], out _, out var payload, out var reason) && payload.SequenceEqual(said ?? Said) ? null : reason;
 }

@@ -29,7 +29,7 @@ public sealed class HostileKeyMessages
         _victimSalt = reader.Salt;
         _flock.Sniffer = (from, to, bytes) =>
         {
-            if (to == _victim.Address && reader.TryOpen(_flock.Now, from.Address, bytes, out _, out var payload, out _) && (MessageKind)payload[0] >= MessageKind.KeyState)
+            if (to == _victim.Address && reader.TryOpen(_flock.Now, from.Address, bytes, new byte[FrameHeader.MaxPayloadBytes], out _, out var payload, out _) && (MessageKind)payload[0] >= MessageKind.KeyState)
                 _said.Add(payload.ToArray());
         };
         Assert.True(_flock.RunUntil(_flock.IsAtOne, TimeSpan.FromSeconds(5)));
