@@ -42,6 +42,7 @@ public sealed partial class FlockSimulation : IDisposable
     {
         ArgumentNullException.ThrowIfNull(options);
         _options = options;
+        Rules = options.Flock with { Ranges = options.Ranges, Contacts = options.Contacts };
         _random = new(options.Seed);
         var places = new AddressPlaces(options.Range.First, options.AddressCount);
         _wire = new Wire(_nodes, places) { Conditions = options.Network };
@@ -81,6 +82,9 @@ public sealed partial class FlockSimulation : IDisposable
     internal KnownBoots Boots { get; } = new();
 
     internal SimulationOptions Options => _options;
+
+    /// <summary>What every machine is started with.</summary>
+    internal Machines.Flock.FlockOptions Rules { get; }
 
     internal IFrameCipherSource Ciphers => _ciphers;
 

@@ -12,7 +12,7 @@ using Crux.Simulator.Time;
 namespace Crux.Simulator;
 
 /// <summary>One simulated host: what outlives its process, and the machine while the process runs.</summary>
-internal sealed class SimulatedNode : IDisposable
+internal sealed class SimulatedNode : IViewWitness, IDisposable
 {
     /// <summary>Datagrams that a process's socket holds while it is paused or busy, as many as the kernel's buffer would; later ones are dropped.</summary>
     public const int MaxBacklog = 700;
@@ -158,7 +158,7 @@ internal sealed class SimulatedNode : IDisposable
     /// <summary>The world's time at an instant of this node's clock.</summary>
     public long WorldAt(Instant instant) => Clock.WorldAt(instant);
 
-    public void Start(long at, SimulationOptions options, IFrameCipherSource ciphers, KnownBoots boots, Action<LifeChange> witness)
+    public void Start(long at, SimulationOptions options, FlockOptions rules, IFrameCipherSource ciphers, KnownBoots boots)
     {
         Boots++;
         BootedAt = at;
@@ -166,13 +166,13 @@ internal sealed class SimulatedNode : IDisposable
         var bootSecret = new byte[FlockSelf.BootSecretBytes];
         new SeededRandom(bootSeed).Fill(bootSecret);
         var self = new FlockSelf { Name = Name, Address = Address, PublicKey = _signer.PublicKey, BootSecret = bootSecret, Rack = Rack };
-        Machine = new FlockMachine(self, Credentials, options.Flock with { Ranges = options.Ranges, Contacts = options.Contacts }, _signer, ciphers, Mix.One(bootSeed), ClockAt(at), Disk.Read())
+        Machine = new FlockMachine(self, Credentials, rules, _signer, ciphers, Mix.One(bootSeed), ClockAt(at), Disk.Read())
         {
             IsWatched = options.WatchesViews,
-            Witness = witness,
+            Witness = this,
             Known = boots,
         };
-        boots.Add(Address, Machine.Life.Salt);
+        boots.Add(Machine);
         View.Forget();
     }
 
@@ -185,6 +185,10 @@ internal sealed class SimulatedNode : IDisposable
         ScheduledAt = long.MaxValue;
         Fence = null;
     }
+
+    public void Changed(in LifeChange change) => Shard.Changed(this, change);
+
+    public void Came(in Arrivals arrivals) => Shard.Came(this, arrivals);
 
     public void Dispose() => Stop();
 }

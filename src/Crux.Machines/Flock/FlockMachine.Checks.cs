@@ -17,7 +17,7 @@ public sealed partial class FlockMachine
     }
 
     /// <summary>Hears of every change of a record in the view, while it happens. For checkers, which must not call back.</summary>
-    public Action<LifeChange>? Witness
+    public IViewWitness? Witness
     {
         get => _state.View.Witness;
         set => _state.View.Witness = value;
@@ -84,8 +84,8 @@ public sealed partial class FlockMachine
     {
         ArgumentNullException.ThrowIfNull(members);
         Enter(now, outbox);
-        foreach (var record in members.Records)
-            _census.Learn(record, record.Address, hops: 0);
+        var sections = new Codec.WireReader(members.Sections);
+        _census.Learn(ref sections, _state.Self.Address, isSpread: false);
         _scanner.BackOff(_census.FoundAt);
         if (_state.View.LiveCount > _state.Options.AcquaintedMembers)
             return;

@@ -25,7 +25,7 @@ internal sealed partial class Shard
     {
         if (node.Boots > 0)
             node.DisturbedAt = Now;
-        node.Start(Now, _world.Options, _world.Ciphers, _world.Boots, change => node.Shard.Changed(node, change));
+        node.Start(Now, _world.Options, _world.Rules, _world.Ciphers, _world.Boots);
         _world.Digests[node.Index] = node.Machine!.Digest;
         _world.Links.Touch();
     }

@@ -151,7 +151,17 @@ internal sealed partial class Shard
     // Of its own, as Evicted below: this is looked at after every event.
     private void Follows(SimulatedNode node, Machines.Flock.Keys.Fence? fence) => Find(() => _world.Tell(_world.Leaders.Breach(node, fence)));
 
-    private void Changed(SimulatedNode node, LifeChange change)
+    /// <summary>Has the checkers judge members that came into a node's view.</summary>
+    public void Came(SimulatedNode node, in Arrivals arrivals)
+    {
+        if (_world.FalsifiesLives is null && _world.Membership.AreHarmless(node, arrivals))
+            return;
+        for (var i = 0; i < arrivals.Count; i++)
+            Changed(node, arrivals.ChangeOf(i));
+    }
+
+    /// <summary>The same for any change.</summary>
+    public void Changed(SimulatedNode node, LifeChange change)
     {
         if (_world.FalsifiesLives is { } falsify)
             change = falsify(node.Index, change);

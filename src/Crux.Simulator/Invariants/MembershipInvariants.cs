@@ -43,6 +43,17 @@ internal sealed class MembershipInvariants(IReadOnlyList<SimulatedNode> nodes, C
     /// <summary>A node has another address from now on.</summary>
     public void Moved(SimulatedNode node) => residents.Add(node);
 
+    /// <summary>Whether nothing can be wrong with those who came: all are of its flock, and it saw nobody's end. Else each has to be judged.</summary>
+    public bool AreHarmless(SimulatedNode reporter, in Arrivals arrivals)
+    {
+        for (var i = 0; i < arrivals.Count; i++)
+        {
+            if (!residents.Holds(arrivals.AddressOf(i), reporter.Flock))
+                return false;
+        }
+        return !reporter.View.SawEnds;
+    }
+
     /// <summary>What is wrong with a change in a node's view; null where nothing is.</summary>
     public (Invariant Invariant, string What)? Breach(SimulatedNode reporter, in LifeChange change, long at)
     {

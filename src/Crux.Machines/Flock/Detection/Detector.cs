@@ -59,7 +59,7 @@ internal sealed class Detector
         {
             var due = Instant.Min(_inquest.Due, _test.Due);
             var window = _loss.WindowFor(_observers.BeatInterval);
-            foreach (var subject in _observers.Subjects)
+            foreach (var subject in _observers.Beating)
             {
                 if (subject.Rank < Observers.BeatObservers && !_doubts.ContainsKey(subject.Address))
                     due = Instant.Min(due, Instant.Max(DoubtDue(subject, window), _state.JudgesFrom));
@@ -207,7 +207,7 @@ internal sealed class Detector
     {
         var (primary, silent, since) = (0, 0, _state.Now);
         var window = _loss.WindowFor(_observers.BeatInterval);
-        foreach (var subject in _observers.Subjects)
+        foreach (var subject in _observers.Beating)
         {
             if (subject.Rank >= Observers.BeatObservers)
                 continue;

@@ -59,7 +59,7 @@ internal sealed class Hearing(FlockState state, Observers observers, HearingTest
             while (_beats.TryPeek(out var first) && state.Now - first.At >= Memory)
                 _beats.Dequeue();
             var (isKnown, heard, expected) = (false, 0, 0.0);
-            foreach (var subject in observers.Subjects)
+            foreach (var subject in observers.Beating)
             {
                 if (subject.Rank >= Observers.BeatObservers || state.Now - subject.ObservedSince is var watched && watched < MinWatch)
                     continue;

@@ -11,6 +11,7 @@ internal sealed class Newcomers
     private readonly HashSet<ulong> _salts = [];
     private ulong[] _came = [];
     private Instant _lastAt;
+    private Instant _noneBefore = Instant.Never;
     private long _first;
     private long _next;
     private bool _isSorted = true;
@@ -22,18 +23,21 @@ internal sealed class Newcomers
     /// <summary>Whether a boot is one.</summary>
     public Predicate<ulong> Holds { get; }
 
-    public void Add(ulong salt, Instant now)
+    public void Add(ReadOnlySpan<ulong> salts, Instant now)
     {
-        if (_next - _first == _came.Length && _came.Length < Max)
+        while (_next - _first + salts.Length > _came.Length && _came.Length < Max)
             Grow();
         if (!Any || now != _lastAt)
         {
             // Of the first of so many times nobody is left: at least one came at each.
             if (_times.Count == Max)
                 _times.Dequeue();
+            _noneBefore = Instant.Min(_noneBefore, now);
             _times.Enqueue((_lastAt = now, _next));
         }
-        _came[_next++ % _came.Length] = salt;
+        // Its length is a power of two.
+        foreach (var salt in salts)
+            _came[_next++ & (_came.Length - 1)] = salt;
         _first = Math.Max(_first, _next - Max);
         _isSorted = false;
     }
@@ -41,12 +45,15 @@ internal sealed class Newcomers
     /// <summary>Those that came before are none any more.</summary>
     public void Forget(Instant before)
     {
+        if (before < _noneBefore)
+            return;
         while (_times.TryPeek(out var time) && time.At <= before)
         {
             _times.Dequeue();
             _first = Math.Max(_first, _times.TryPeek(out var later) ? later.First : _next);
             _isSorted = false;
         }
+        _noneBefore = _times.TryPeek(out var first) ? first.At : Instant.Never;
     }
 
     private void Grow()

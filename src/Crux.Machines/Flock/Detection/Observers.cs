@@ -19,6 +19,7 @@ internal sealed class Observers
 
     private readonly FlockState _state;
     private readonly RingNeighbours _before;
+    private readonly Watchers _after;
     private readonly Dictionary<NetAddress, Watchers> _known = [];
     private readonly Newcomers _newcomers = new();
     private readonly List<Slot> _former = [];
@@ -33,11 +34,15 @@ internal sealed class Observers
     {
         (_state, Abstainers) = (state, new Abstainers(state));
         _before = new RingNeighbours(state.Me.Record.Salt, state.Self.Address, before: true);
-        state.View.Watcher = Note;
+        _after = new Watchers(state.Me.Record);
+        (state.View.Watcher, state.View.Greeter) = (Note, Note);
     }
 
     /// <summary>Members that this node is to watch. <see cref="Slot.Rank"/> says in which place.</summary>
     public List<Slot> Subjects { get; } = [];
+
+    /// <summary>Those of them that are to send it beats, unless their <see cref="Slot.Rank"/> says otherwise by now.</summary>
+    public List<Slot> Beating { get; } = new(BeatObservers);
 
     /// <summary>Members that watch this node, in order.</summary>
     public NetAddress[] OfMe { get; private set; } = [];
@@ -91,7 +96,7 @@ internal sealed class Observers
     }
 
     /// <summary>Whether it takes no search to tell who watches a member.</summary>
-    public bool Knows(MemberRecord subject) => IsSmall || (_known.TryGetValue(subject.Address, out var watchers) && watchers.Salt == subject.Salt);
+    public bool Knows(MemberRecord subject) => IsSmall || IsMe(subject) || (_known.TryGetValue(subject.Address, out var watchers) && watchers.Salt == subject.Salt);
 
     /// <summary>Whether a member watches another, or did so in a view of the last ten seconds.</summary>
     public bool IsOne(NetAddress observer, MemberRecord subject) => IsSmall || Entry(subject).Holds(observer, _state.Now);
@@ -104,20 +109,36 @@ internal sealed class Observers
         if (isHere)
         {
             _before.Enter(member);
-            _newcomers.Add(member.Salt, _state.Now);
+            _newcomers.Add([member.Salt], _state.Now);
         }
         else
         {
             _before.Leave(member);
         }
+        _after.Note(member, isHere);
         // In no order, which doesn't matter: each is told for itself.
         foreach (var watchers in _known.Values)
             watchers.Note(member, isHere);
     }
 
+    private void Note(Arrivals arrivals)
+    {
+        _changed = true;
+        _before.Enter(arrivals);
+        _after.Note(arrivals);
+        _newcomers.Add(arrivals.Salts, _state.Now);
+        if (_known.Count == 0)
+            return;
+        foreach (var watchers in _known.Values)
+            watchers.Note(arrivals);
+    }
+
+    private bool IsMe(in MemberRecord subject) => subject.Salt == _after.Salt && _state.IsMe(subject);
+
     private Watchers Entry(MemberRecord subject)
     {
-        if (!_known.TryGetValue(subject.Address, out var watchers) || watchers.Salt != subject.Salt)
+        var watchers = _after;
+        if (!IsMe(subject) && (!_known.TryGetValue(subject.Address, out watchers) || watchers.Salt != subject.Salt))
         {
             if (_known.Count >= 2 * MaxKnown)
                 Purge();
@@ -138,7 +159,7 @@ internal sealed class Observers
         _purgeDue = _state.Now + AlarmBook.Life;
         foreach (var (address, watchers) in _known)
         {
-            if (address != _state.Self.Address && (hasGrown || _known.Count >= MaxKnown || _state.Now - watchers.UsedAt >= AlarmBook.Life))
+            if (hasGrown || _known.Count >= MaxKnown || _state.Now - watchers.UsedAt >= AlarmBook.Life)
                 _unused.Add(address);
         }
         foreach (var address in _unused)
@@ -151,6 +172,7 @@ internal sealed class Observers
         _former.Clear();
         _former.AddRange(Subjects);
         Subjects.Clear();
+        Beating.Clear();
         if (IsSmall)
         {
             foreach (var member in _state.View.Reachable)
@@ -191,6 +213,8 @@ internal sealed class Observers
             slot.ObservedSince = _state.Now;
         slot.Rank = rank;
         Subjects.Add(slot);
+        if (rank < BeatObservers)
+            Beating.Add(slot);
         _state.WantNeighbourBlob(slot);
     }
 

@@ -1,5 +1,3 @@
-using System.Runtime.Intrinsics;
-
 namespace Crux.Machines.Flock.Detection;
 
 /// <summary>
@@ -12,10 +10,12 @@ internal static class Ring
     public const int Count = 8;
 
     // Odd, so that each maps salts one to one; salts are hashes, so that a product spreads them as well as any mix would.
-    private static readonly Vector512<ulong> Factors = Vector512.Create(
+    private static ReadOnlySpan<ulong> Factors =>
+    [
         0x9E37_79B9_7F4A_7C15, 0xBF58_476D_1CE4_E5B9, 0x94D0_49BB_1331_11EB, 0xD6E8_FEB8_6659_FD93,
-        0xA076_1D64_78BD_642F, 0xE703_7ED1_A0B4_28DB, 0x8EBC_6AF0_9C88_C6E3, 0xC2B2_AE3D_27D4_EB4F);
+        0xA076_1D64_78BD_642F, 0xE703_7ED1_A0B4_28DB, 0x8EBC_6AF0_9C88_C6E3, 0xC2B2_AE3D_27D4_EB4F,
+    ];
 
-    /// <summary>Where a boot stands on each ring.</summary>
-    public static Vector512<ulong> PlacesOf(ulong salt) => Vector512.Create(salt) * Factors;
+    /// <summary>Where a boot stands on a ring. The place of the difference of two salts is the way from one to the other.</summary>
+    public static ulong PlaceOf(ulong salt, int ring) => salt * Factors[ring];
 }

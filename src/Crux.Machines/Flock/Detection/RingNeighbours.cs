@@ -1,4 +1,4 @@
-using System.Runtime.Intrinsics;
+using System.Runtime.CompilerServices;
 using Crux.Machines.Flock.Membership;
 
 namespace Crux.Machines.Flock.Detection;
@@ -9,9 +9,8 @@ namespace Crux.Machines.Flock.Detection;
 /// <param name="before">Those before it, whom it watches; else those after it, who watch it.</param>
 internal sealed class RingNeighbours(ulong salt, NetAddress self, bool before)
 {
-    private readonly Vector512<ulong> _places = Ring.PlacesOf(salt);
-    private Vector512<ulong> _distances;
-    private readonly NetAddress[] _who = new NetAddress[Ring.Count];
+    private OnRings<ulong> _distances;
+    private OnRings<NetAddress> _who;
     private ulong _gone;
 
     /// <summary>A neighbour has gone: <see cref="Rebuild"/> before asking.</summary>
@@ -49,6 +48,16 @@ internal sealed class RingNeighbours(ulong salt, NetAddress self, bool before)
         Compare(member.Salt, member.Address);
     }
 
+    public void Enter(in Arrivals arrivals)
+    {
+        var salts = arrivals.Salts;
+        for (var i = 0; i < salts.Length; i++)
+        {
+            if (IsStale || IsNearer(salts[i]))
+                Enter(arrivals.RecordOf(i));
+        }
+    }
+
     public void Leave(in MemberRecord member)
     {
         if (!Holds(member.Address))
@@ -62,32 +71,47 @@ internal sealed class RingNeighbours(ulong salt, NetAddress self, bool before)
     {
         (IsStale, _gone) = (false, 0);
         Version++;
-        _distances = Vector512<ulong>.AllBitsSet;
+        _distances[..].Fill(ulong.MaxValue);
         foreach (var block in view.Blocks)
         {
-            for (var slot = block.Reachable.Next(0); slot >= 0; slot = block.Reachable.Next(slot + 1))
+            for (var word = 0; word < SlotSet.Words; word++)
             {
-                var member = block[slot];
-                if (member.Address != self && except?.Invoke(member.Salt) != true)
-                    Compare(member.Salt, member.Address);
+                for (var bits = block.Reachable[word]; bits != 0; bits &= bits - 1)
+                {
+                    var slot = (word << 6) + System.Numerics.BitOperations.TrailingZeroCount(bits);
+                    if (block.SaltAt(slot) is var other && IsNearer(other) && block.Id.Slot((byte)slot) is var address && address != self && except?.Invoke(other) != true)
+                        Compare(other, address);
+                }
             }
         }
     }
 
+    private ulong WayTo(ulong other) => before ? salt - other : other - salt;
+
+    // Hardly anybody is nearer than all that were here. Written out, for it is asked of every member.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool IsNearer(ulong other)
+    {
+        var way = WayTo(other);
+        return Ring.PlaceOf(way, 0) < _distances[0] || Ring.PlaceOf(way, 1) < _distances[1] || Ring.PlaceOf(way, 2) < _distances[2] || Ring.PlaceOf(way, 3) < _distances[3]
+            || Ring.PlaceOf(way, 4) < _distances[4] || Ring.PlaceOf(way, 5) < _distances[5] || Ring.PlaceOf(way, 6) < _distances[6] || Ring.PlaceOf(way, 7) < _distances[7];
+    }
+
     private void Compare(ulong other, NetAddress address)
     {
-        var there = Ring.PlacesOf(other);
-        var distances = before ? _places - there : there - _places;
-        // Hardly anybody is nearer than all that were here: all rings are told at once.
-        if (!Vector512.LessThanAny(distances, _distances))
-            return;
         for (var ring = 0; ring < Ring.Count; ring++)
         {
-            if (distances[ring] >= _distances[ring])
+            var distance = Ring.PlaceOf(WayTo(other), ring);
+            if (distance >= _distances[ring])
                 continue;
-            _distances = _distances.WithElement(ring, distances[ring]);
-            _who[ring] = address;
+            (_distances[ring], _who[ring]) = (distance, address);
             Version++;
         }
+    }
+
+    [InlineArray(Ring.Count)]
+    private struct OnRings<T>
+    {
+        private T _first;
     }
 }

@@ -28,6 +28,8 @@ internal sealed class Watchers(MemberRecord subject)
             _now.Leave(member);
     }
 
+    public void Note(in Arrivals arrivals) => _now.Enter(arrivals);
+
     /// <summary>Brings <see cref="Current"/> up to date.</summary>
     public void Refresh(ViewTable view, Predicate<ulong> isRecent, bool anyRecent)
     {
@@ -69,12 +71,13 @@ internal sealed class Watchers(MemberRecord subject)
 
     private static NetAddress[] Distinct(RingNeighbours neighbours)
     {
-        var distinct = new List<NetAddress>(Ring.Count);
+        Span<NetAddress> distinct = stackalloc NetAddress[Ring.Count];
+        var count = 0;
         for (var ring = 0; ring < Ring.Count; ring++)
         {
-            if (neighbours.On(ring) is { } who && !distinct.Contains(who))
-                distinct.Add(who);
+            if (neighbours.On(ring) is { } who && !distinct[..count].Contains(who))
+                distinct[count++] = who;
         }
-        return [.. distinct];
+        return distinct[..count].ToArray();
     }
 }

@@ -13,8 +13,8 @@ internal readonly record struct BlockMap(BlockId Block, uint Hash, SlotSet Slots
     private const int MaxListed = SlotSet.SizeBytes - 1;
     private const byte Bitmap = byte.MaxValue;
 
-    /// <summary>Its bytes, its block apart.</summary>
-    public static int SizeOf(ViewBlock block) => 4 + 1 + Math.Min(block.LiveCount, SlotSet.SizeBytes);
+    /// <summary>Its bytes where so many live, its block apart.</summary>
+    public static int SizeOf(int live) => 4 + 1 + Math.Min(live, SlotSet.SizeBytes);
 
     public static uint HashOf(ViewBlock block) => (uint)block.Hash;
 
@@ -63,7 +63,7 @@ internal readonly record struct BlockMap(BlockId Block, uint Hash, SlotSet Slots
     {
         var slots = default(SlotSet);
         foreach (var slot in reader.Take(count))
-            slots.Add(slot);
+            slots = slots.Or(SlotSet.Of(slot));
         return slots;
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Numerics;
 using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Membership;
 
@@ -79,6 +80,36 @@ internal ref struct RecordSection
         cursor.Write(ref writer, BlockId.Of(record.Address));
         writer.Byte((byte)((hops << HopsShift) | 1));
         RecordCodec.WriteInBlock(ref writer, record);
+    }
+
+    /// <summary>
+    /// Tells a section that brings nothing but arrivals and what is held already from any other, before <see cref="Next"/> was called.
+    /// </summary>
+    /// <param name="block">What is held; null where nothing is.</param>
+    /// <param name="slots">Room for the slots of a block.</param>
+    /// <param name="salts">Room for its salts.</param>
+    /// <param name="arrivals">Those of whom nothing is held; perhaps none.</param>
+    public readonly bool TrySift(ViewBlock? block, Span<byte> slots, Span<ulong> salts, out Arrivals arrivals)
+    {
+        arrivals = default;
+        var held = block is null ? default : _slots.And(block.Held);
+        if (_isMixed || _life != (MemberRecord.FirstLife, RecordStatus.Alive) || (!held.IsEmpty && !block!.AreFresh(held)))
+            return false;
+        var count = 0;
+        var rest = _salts;
+        for (var word = 0; word < SlotSet.Words; word++)
+        {
+            for (var bits = _slots[word]; bits != 0; bits &= bits - 1, rest = rest[sizeof(ulong)..])
+            {
+                var (slot, salt) = ((word << 6) + BitOperations.TrailingZeroCount(bits), BinaryPrimitives.ReadUInt64BigEndian(rest));
+                if (!held.Has(slot))
+                    (slots[count], salts[count++]) = ((byte)slot, salt);
+                else if (block!.SaltAt(slot) != salt)
+                    return false;
+            }
+        }
+        arrivals = new Arrivals(Block, slots[..count], salts[..count], _life.Incarnation);
+        return true;
     }
 
     /// <summary>The next record; false after the last.</summary>

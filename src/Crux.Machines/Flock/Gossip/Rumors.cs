@@ -31,11 +31,11 @@ internal sealed class Rumors(FlockState state, Mail mail)
     public const int MaxRecords = 4_096;
 
     /// <summary>Blocks for whose news there is memory at hand.</summary>
-    public const int MaxReserve = 32;
+    public const int MaxReserve = 128;
 
     public const int MaxDatagramsPerRound = 8;
 
-    // In the order of their blocks.
+    // Put in the order of their blocks for each round.
     private readonly List<BlockNews> _news = [];
     private readonly Stack<BlockNews> _reserve = [];
     private int _count;
@@ -75,25 +75,26 @@ internal sealed class Rumors(FlockState state, Mail mail)
     public void Tell(NetAddress address, int hops)
     {
         if (hops > 0 && state.View.FindBlock(BlockId.Of(address)) is { } block)
-            Tell(block, BlockId.SlotOf(address), hops);
+            Tell(block, SlotSet.Of(BlockId.SlotOf(address)), hops, early: state.View.LiveCount <= MediumFlock ? 1 : 0);
     }
 
-    /// <inheritdoc cref="Tell(NetAddress, int)"/>
-    public void Tell(ViewBlock block, int slot, int hops)
+    /// <summary>The same for some of a block, of which the first <paramref name="early"/> are news of a flock of <see cref="MediumFlock"/> at most.</summary>
+    public void Tell(ViewBlock block, SlotSet slots, int hops, int early)
     {
         if (hops <= 0)
             return;
-        if (block.Live.Has(slot))
+        if (!slots.And(block.Live).IsEmpty)
             FreshAt = state.Now;
-        var news = block.News;
-        if (news?.Has(slot) != true)
-        {
-            if (_count == MaxRecords)
-                return;
-            _count++;
-            news ??= NewsOf(block);
-        }
-        news.Tell(slot, hops, state.View.LiveCount <= MediumFlock ? Rounds : 1);
+        var added = block.News is { } before ? slots.Without(before.Slots) : slots;
+        if (added.Count > MaxRecords - _count)
+            slots = slots.Without(added.Without(added.First(MaxRecords - _count)));
+        if (slots.IsEmpty)
+            return;
+        _count = Math.Min(_count + added.Count, MaxRecords);
+        var news = block.News ?? NewsOf(block);
+        news.Tell(slots, hops, rounds: 1);
+        if (early > 0)
+            news.Tell(slots.First(early), hops, Rounds);
     }
 
     public void Tell(LeaderClaim claim)
@@ -110,6 +111,7 @@ internal sealed class Rumors(FlockState state, Mail mail)
             return;
         _lastRound = state.Now;
         ChooseTargets();
+        _news.Sort(static (one, other) => one.Block!.Id.CompareTo(other.Block!.Id));
         var (next, hops) = (0, GossipCodec.Everywhere);
         _told = default;
         for (var made = 0; made < MaxDatagramsPerRound; made++)
@@ -137,6 +139,8 @@ internal sealed class Rumors(FlockState state, Mail mail)
             for (; hops > 0; hops--)
             {
                 var slots = news.WithHops(hops).Without(_told);
+                if (slots.IsEmpty)
+                    continue;
                 // A record that was forgotten meanwhile is no news.
                 var rest = slots.And(news.Block!.Held);
                 if (!rest.IsEmpty)
@@ -154,13 +158,7 @@ internal sealed class Rumors(FlockState state, Mail mail)
     {
         var news = _reserve.TryPop(out var used) ? used : new BlockNews();
         (news.Block, block.News) = (block, news);
-        var (low, high) = (0, _news.Count);
-        while (low < high)
-        {
-            var middle = (low + high) >>> 1;
-            (low, high) = _news[middle].Block!.Id.CompareTo(block.Id) < 0 ? (middle + 1, high) : (low, middle);
-        }
-        _news.Insert(low, news);
+        _news.Add(news);
         return news;
     }
 

@@ -37,9 +37,9 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
         var message = Begin(MessageKind.Sync);
         part.Write(ref message);
         var cursor = default(BlockCursor);
-        foreach (var block in state.View.Blocks)
+        for (var place = 0; place < state.View.Blocks.Count; place++)
         {
-            if (block.LiveCount == 0 || !part.Holds(block))
+            if (LiveIn(part, place) is not { } block)
                 continue;
             if (message.Room < BlockCursor.MaxBytes + sizeof(uint))
                 break;
@@ -58,9 +58,9 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
         message.Byte(1);
         part.Write(ref message);
         var cursor = default(BlockCursor);
-        foreach (var block in state.View.Blocks)
+        for (var place = 0; place < state.View.Blocks.Count; place++)
         {
-            if (block.LiveCount == 0 || !part.Holds(block))
+            if (LiveIn(part, place) is not { } block)
                 continue;
             if (message.Room < BlockCursor.MaxBytes + BlockMap.MaxBytes)
                 break;
@@ -74,7 +74,7 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     public byte BitsForHashes() => BitsFor(static _ => sizeof(uint));
 
     /// <summary>The part size at which all its maps fit one datagram.</summary>
-    public byte BitsForMaps() => BitsFor(static block => block.LiveCount == 0 ? 0 : BlockMap.SizeOf(block));
+    public byte BitsForMaps() => BitsFor(static live => live == 0 ? 0 : BlockMap.SizeOf(live));
 
     /// <summary>Shows a claim to a member that holds another, or none.</summary>
     public void Show(MemberRecord peer, LeaderClaim claim)
@@ -106,9 +106,9 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
         while (!reader.AtEnd && !reader.Failed)
         {
             var (id, hash) = (cursor.Read(ref reader), reader.UInt32());
-            for (; at < mine.Count && mine[at].Id.CompareTo(id) < 0; at++)
-                MapIfLacking(part, mine[at]);
-            if (at < mine.Count && mine[at].Id == id)
+            for (; at < mine.Count && mine.IdAt(at).CompareTo(id) < 0; at++)
+                MapIfLacking(part, at);
+            if (at < mine.Count && mine.IdAt(at) == id)
             {
                 if (BlockMap.HashOf(mine[at]) != hash)
                     _toMap.Add(id);
@@ -122,7 +122,7 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
         if (reader.Failed)
             return false;
         for (; at < mine.Count; at++)
-            MapIfLacking(part, mine[at]);
+            MapIfLacking(part, at);
         SendMaps(peer);
         return true;
     }
@@ -142,16 +142,16 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
             var map = BlockMap.Read(ref reader, ref cursor);
             if (reader.Failed)
                 return false;
-            for (; isWhole && at < mine.Count && mine[at].Id.CompareTo(map.Block) < 0; at++)
-                SendIfLacking(part, mine[at]);
-            if (isWhole && at < mine.Count && mine[at].Id == map.Block)
+            for (; isWhole && at < mine.Count && mine.IdAt(at).CompareTo(map.Block) < 0; at++)
+                SendIfLacking(part, at);
+            if (isWhole && at < mine.Count && mine.IdAt(at) == map.Block)
                 at++;
             Compare(map, state.View.FindBlock(map.Block));
         }
         if (reader.Failed)
             return false;
         for (; isWhole && at < mine.Count; at++)
-            SendIfLacking(part, mine[at]);
+            SendIfLacking(part, at);
         SendRecords(peer);
         SendWants(peer);
         SendPrints(peer);
@@ -164,6 +164,8 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     /// </summary>
     public void Correct(MemberRecord peer, List<(BlockId Block, SlotSet Slots)> ended)
     {
+        if (ended.Count == 0)
+            return;
         _toSend.Clear();
         foreach (var (id, slots) in ended)
         {
@@ -192,7 +194,7 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
             var (differ, seen) = (default(SlotSet), 0);
             for (var slot = slots.Next(0); slot >= 0; slot = slots.Next(slot + 1), seen++)
             {
-                if (block.TryGet(slot, out var held) && PrintOf(held, nonce) != prints[seen])
+                if (block.Held.Has(slot) && PrintOf(block, slot, nonce) != prints[seen])
                     differ.Add(slot);
             }
             if (differ.IsEmpty)
@@ -224,20 +226,24 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     }
 
     // Salted by the nonce: a record that looks alike by chance looks different next time.
-    private static byte PrintOf(MemberRecord record, uint nonce) => (byte)Mix.Two(record.Hash, nonce);
+    private static byte PrintOf(ViewBlock block, int slot, uint nonce) => (byte)Mix.Two(MemberRecord.HashOf(block.Key, slot, block.LifeAt(slot)), nonce);
 
-    // Whoever asks says which life of its slot it is in and what its view comes to: a member that has not heard of it yet can answer it.
-    private byte BitsFor(Func<ViewBlock, int> sizeOf)
+    private byte BitsFor(Func<int, int> sizeOf)
     {
-        var (total, before) = (0, (BlockId?)null);
-        foreach (var block in state.View.Blocks)
+        var (blocks, total, before) = (state.View.Blocks, 0, (BlockId?)null);
+        for (var place = 0; place < blocks.Count; place++)
         {
-            if (sizeOf(block) is var size and > 0)
-                (total, before) = (total + BlockCursor.SizeOf(before, block.Id) + size, block.Id);
+            if (sizeOf(blocks.LiveAt(place)) is var size and > 0 && blocks.IdAt(place) is var id)
+                (total, before) = (total + BlockCursor.SizeOf(before, id) + size, id);
         }
         return ViewPart.BitsFor(total, FrameHeader.MaxPayloadBytes * 3 / 4);
     }
 
+    // The block at a place of the view, if it belongs to the part and somebody lives there.
+    private ViewBlock? LiveIn(ViewPart part, int place) =>
+        state.View.Blocks is var blocks && blocks.LiveAt(place) > 0 && part.Holds(blocks.IdAt(place)) ? blocks[place] : null;
+
+    // Whoever asks says which life of its slot it is in and what its view comes to: a member that has not heard of it yet can answer it.
     private WireWriter Begin(MessageKind kind)
     {
         var message = mail.Write(kind);
@@ -246,15 +252,15 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
         return message;
     }
 
-    private void MapIfLacking(ViewPart part, ViewBlock block)
+    private void MapIfLacking(ViewPart part, int place)
     {
-        if (block.LiveCount > 0 && part.Holds(block))
+        if (LiveIn(part, place) is { } block)
             _toMap.Add(block.Id);
     }
 
-    private void SendIfLacking(ViewPart part, ViewBlock block)
+    private void SendIfLacking(ViewPart part, int place)
     {
-        if (block.LiveCount > 0 && part.Holds(block))
+        if (LiveIn(part, place) is { } block)
             _toSend.Add((block.Id, block.Live));
     }
 
@@ -336,7 +342,7 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
             cursor.Write(ref message, id);
             BlockMap.WriteSlots(ref message, block.Live);
             for (var slot = block.Live.Next(0); slot >= 0; slot = block.Live.Next(slot + 1))
-                message.Byte(PrintOf(block[slot], nonce));
+                message.Byte(PrintOf(block, slot, nonce));
         }
         mail.Send(peer, message);
     }

@@ -39,5 +39,5 @@ internal readonly record struct ViewPart(byte Bits, ushort Index)
         writer.UInt16(Index);
     }
 
-    public bool Holds(ViewBlock block) => (block.Key >> 32 & ((1UL << Bits) - 1)) == Index;
+    public bool Holds(BlockId block) => (block.Key >> 32 & ((1UL << Bits) - 1)) == Index;
 }

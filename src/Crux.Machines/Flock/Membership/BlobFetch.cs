@@ -60,7 +60,7 @@ internal sealed class BlobFetch(FlockState state, Mail mail, CloneWatch clones)
     /// <summary>Takes a blob if it belongs to a member that has none, and is signed right.</summary>
     public bool Learn(ReadOnlySpan<byte> raw)
     {
-        if (!NodeBlob.TryRead(raw, out var blob))
+        if (!NodeBlob.TryRead(raw, out var blob, state.View.Known))
             return false;
         if (!state.View.TryGet(blob.Address, out var record) || !record.IsLive || !blob.IsOf(record)
             || state.View.BlobOf(blob.Address) is not null || !state.Checks.MayCheckBlob(state.Now))
@@ -81,7 +81,7 @@ internal sealed class BlobFetch(FlockState state, Mail mail, CloneWatch clones)
         if (blob is not null)
             return blob.Raw.AsSpan().SequenceEqual(raw);
         // Whoever has a cookie could send thousands that are signed wrong. Who is refused for their sake asks again.
-        if (!NodeBlob.TryRead(raw, out blob) || !blob.IsOf(record) || !state.Checks.MayCheckIntroduction(state.Now))
+        if (!NodeBlob.TryRead(raw, out blob, state.View.Known) || !blob.IsOf(record) || !state.Checks.MayCheckIntroduction(state.Now))
             return false;
         state.Counters.Verifications++;
         return blob.IsSignedRight(state.Signer);

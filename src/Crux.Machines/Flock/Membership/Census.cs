@@ -81,15 +81,29 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
     {
         Outdated.Clear();
         var cursor = default(BlockCursor);
+        Span<byte> slots = stackalloc byte[BlockId.Slots];
+        Span<ulong> salts = stackalloc ulong[BlockId.Slots];
         while (!sections.AtEnd)
         {
             var section = RecordSection.Read(ref sections, ref cursor);
-            Learn(ref section, informant, isSpread ? section.Hops : 0);
+            var (block, hops) = (state.View.FindBlock(section.Block), isSpread ? section.Hops : 0);
+            // While a flock forms, hundreds of thousands of records come to each node, and nearly all are held already, or new and well.
+            if (!section.TrySift(block, slots, salts, out var arrivals) || arrivals.Count > state.View.Room)
+                Learn(ref section, informant, hops);
+            else if (arrivals.Count > 0)
+                Enter(block ??= state.View.BlockFor(section.Block), section.Slots.Without(block.Held), arrivals, hops);
         }
     }
 
-    // While a flock forms, hundreds of thousands of records come to each node: what is held already, and who is new and well, is
-    // told from the rest at a look.
+    private void Enter(ViewBlock block, in SlotSet slots, in Arrivals arrivals, int hops)
+    {
+        // Up to a size news is told more often, and the first of them may come before it is reached.
+        var early = Math.Clamp(Rumors.MediumFlock - state.View.LiveCount, 0, arrivals.Count);
+        state.View.Enter(block, slots, arrivals);
+        (ChangedAt, FoundAt) = (state.Now, state.Now);
+        rumors.Tell(block, slots, hops, early);
+    }
+
     private void Learn(ref RecordSection section, NetAddress informant, int hops)
     {
         var block = state.View.FindBlock(section.Block);
@@ -101,16 +115,6 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
             {
                 if (block.Live.Has(slot) != life.IsLive)
                     ended.Add(slot);
-                continue;
-            }
-            if (!isHeld && life.Status == RecordStatus.Alive && life.Incarnation <= MaxUnknown)
-            {
-                if (!state.View.HasRoom)
-                    continue;
-                block ??= state.View.BlockFor(section.Block);
-                state.View.Enter(block, slot, life.Salt, life.Incarnation);
-                (ChangedAt, FoundAt) = (state.Now, state.Now);
-                rumors.Tell(block, slot, hops);
                 continue;
             }
             Learn(new MemberRecord(section.Block.Slot((byte)slot), life.Incarnation, life.Status, life.Salt), informant, hops);

@@ -11,14 +11,28 @@ namespace Crux.Machines.Flock.Membership;
 public sealed class KnownBoots
 {
     private readonly Dictionary<BlockId, ulong[]> _blocks = [];
+    private readonly Dictionary<BlockId, NodeBlob?[]> _blobs = [];
 
     /// <summary>Makes room for an address. Not while a machine runs.</summary>
-    public void Reserve(NetAddress address) => _blocks.TryAdd(BlockId.Of(address), new ulong[BlockId.Slots]);
+    public void Reserve(NetAddress address)
+    {
+        if (_blocks.ContainsKey(BlockId.Of(address)))
+            return;
+        _blocks.Add(BlockId.Of(address), new ulong[BlockId.Slots]);
+        _blobs.Add(BlockId.Of(address), new NodeBlob?[BlockId.Slots]);
+    }
 
-    /// <summary>Adds a boot before it says its first word; nothing happens where there was another, or where there is no room.</summary>
-    /// <param name="address">Where it lives.</param>
-    /// <param name="salt">Its boot salt, as <see cref="FlockMachine.Life"/> says it.</param>
-    public void Add(NetAddress address, ulong salt)
+    /// <summary>Adds a machine's boot before it says its first word; nothing happens where there was another, or where there is no room.</summary>
+    public void Add(FlockMachine machine)
+    {
+        ArgumentNullException.ThrowIfNull(machine);
+        var blob = machine.State.Blob;
+        Add(blob.Address, blob.Salt);
+        if (_blobs.TryGetValue(BlockId.Of(blob.Address), out var blobs))
+            blobs[BlockId.SlotOf(blob.Address)] ??= blob;
+    }
+
+    internal void Add(NetAddress address, ulong salt)
     {
         if (Of(BlockId.Of(address)) is { } salts && salts[BlockId.SlotOf(address)] == 0)
             salts[BlockId.SlotOf(address)] = salt;
@@ -26,4 +40,7 @@ public sealed class KnownBoots
 
     /// <summary>A block's salts by slot, 0 where none is known; null where there is no room for the block.</summary>
     internal ulong[]? Of(BlockId block) => _blocks.GetValueOrDefault(block);
+
+    /// <summary>The blob of the first boot at an address; null where none is known.</summary>
+    internal NodeBlob? BlobAt(NetAddress address) => _blobs.GetValueOrDefault(BlockId.Of(address))?[BlockId.SlotOf(address)];
 }

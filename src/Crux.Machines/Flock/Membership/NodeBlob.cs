@@ -64,8 +64,8 @@ internal sealed class NodeBlob
             : throw new ArgumentException($"The node's name must be {NameRules.InWords}; its rack at most {MaxRackBytes} bytes, its version {MaxVersionBytes}.", nameof(self));
     }
 
-    /// <summary>Reads a blob without believing it: <see cref="IsSignedRight"/> comes next.</summary>
-    public static bool TryRead(ReadOnlySpan<byte> raw, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out NodeBlob? blob)
+    /// <summary>Reads a blob without believing it: <see cref="IsSignedRight"/> comes next. One that is known, byte for byte, is not made again.</summary>
+    public static bool TryRead(ReadOnlySpan<byte> raw, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out NodeBlob? blob, KnownBoots? known = null)
     {
         blob = null;
         if (raw.Length is > MaxBytes or <= INodeSigner.SignatureBytes)
@@ -75,6 +75,11 @@ internal sealed class NodeBlob
         var name = reader.Text(NameRules.MaxLength);
         var key = reader.Take(reader.Byte());
         var address = reader.Address();
+        if (known?.BlobAt(address) is { } same && raw.SequenceEqual(same.Raw))
+        {
+            blob = same;
+            return true;
+        }
         var nonce = reader.Take(BootSalt.NonceBytes);
         var boot = reader.UInt32();
         var rack = reader.Text(MaxRackBytes);

@@ -20,6 +20,9 @@ internal struct SlotSet
     public readonly int Count =>
         BitOperations.PopCount(this[0]) + BitOperations.PopCount(this[1]) + BitOperations.PopCount(this[2]) + BitOperations.PopCount(this[3]);
 
+    /// <summary>The set of one slot.</summary>
+    public static SlotSet Of(int slot) => Of(Vector256.Equals(Vector256<ulong>.Indices, Vector256.Create((ulong)(slot >> 6))) & Vector256.Create(1UL << (slot & 63)));
+
     public static SlotSet Read(ref WireReader reader)
     {
         var set = default(SlotSet);
@@ -38,7 +41,7 @@ internal struct SlotSet
 
     public void Add(int slot) => this[slot >> 6] |= 1UL << (slot & 63);
 
-    public void Add(in SlotSet other) => this = Of(Bits | other.Bits);
+    public void Add(in SlotSet other) => this = Or(other);
 
     public void Remove(int slot) => this[slot >> 6] &= ~(1UL << (slot & 63));
 
@@ -83,6 +86,9 @@ internal struct SlotSet
 
     /// <summary>What is in this set and not in the other.</summary>
     public readonly SlotSet Without(in SlotSet other) => Of(Vector256.AndNot(Bits, other.Bits));
+
+    /// <summary>What is in either.</summary>
+    public readonly SlotSet Or(in SlotSet other) => Of(Bits | other.Bits);
 
     /// <summary>What is in both.</summary>
     public readonly SlotSet And(in SlotSet other) => Of(Bits & other.Bits);

@@ -100,7 +100,7 @@ internal sealed class Snapshots
         _hidden = 0;
         if (_state.AsideFor is not null)
             _byId.Add((_state.Me.Record, _state.Blob));
-        foreach (var block in _state.AsideFor is null ? _state.View.Blocks : [])
+        foreach (var block in _state.AsideFor is null ? _state.View.Blocks.AsEnumerable() : [])
         {
             for (var slot = block.Live.Next(0); slot >= 0; slot = block.Live.Next(slot + 1))
             {

@@ -16,13 +16,16 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
     private SlotSet _held;
     private SlotSet _live;
     private SlotSet _reachable;
-    private SlotSet _met;
-    private SlotSet _evicted;
 
-    // In the first life of the boot that is known there: of these nothing is kept here, and of all others it is in _lives.
+    // Of the boot that is known there: of these no salt is kept here, and of all others it is in _lives.
     private SlotSet _known;
+    private SlotMap<Slot> _met;
+    private SlotSet _evicted;
+    private SlotMap<NodeBlob> _blobs;
     private SlotLives? _lives;
-    private SlotBlobs? _blobs;
+
+    // How many lives the known ones have behind them; null until one has any.
+    private byte[]? _pastLives;
 
     public BlockId Id => _id;
 
@@ -39,8 +42,8 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
 
     public ref readonly SlotSet Reachable => ref _reachable;
 
-    /// <summary>Slots for which the view keeps a <see cref="Slot"/>.</summary>
-    public ref readonly SlotSet Met => ref _met;
+    /// <summary>The acquaintances among its slots; <see cref="ViewTable"/> keeps them.</summary>
+    public ref SlotMap<Slot> Met => ref _met;
 
     public int HeldCount { get; private set; }
 
@@ -58,7 +61,7 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
 
     public ulong SaltAt(int slot) => _known.Has(slot) ? known![slot] : _lives!.SaltAt(slot);
 
-    public uint IncarnationAt(int slot) => _known.Has(slot) ? MemberRecord.FirstLife : _lives!.IncarnationAt(slot);
+    public uint IncarnationAt(int slot) => _known.Has(slot) ? MemberRecord.FirstLife + (_pastLives?[slot] ?? 0u) : _lives!.IncarnationAt(slot);
 
     public RecordStatus StatusAt(int slot) => _reachable.Has(slot) ? RecordStatus.Alive
         : _live.Has(slot) ? RecordStatus.Unreachable
@@ -70,15 +73,19 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
     /// <summary>The salts of these, big-endian, in the order of the slots: what most of a cold start's bytes are.</summary>
     public void WriteSalts(in SlotSet slots, Span<byte> target)
     {
+        var shared = slots.Without(_known).IsEmpty ? known : null;
         for (var word = 0; word < SlotSet.Words; word++)
         {
             for (var bits = slots[word]; bits != 0; bits &= bits - 1, target = target[sizeof(ulong)..])
-                BinaryPrimitives.WriteUInt64BigEndian(target, SaltAt((word << 6) + BitOperations.TrailingZeroCount(bits)));
+            {
+                var slot = (word << 6) + BitOperations.TrailingZeroCount(bits);
+                BinaryPrimitives.WriteUInt64BigEndian(target, shared is null ? SaltAt(slot) : shared[slot]);
+            }
         }
     }
 
     /// <summary>Whether all of these are reachable and in their first life.</summary>
-    public bool AreFresh(in SlotSet slots) => _lives?.AreFirst != false && slots.Without(_reachable).IsEmpty;
+    public bool AreFresh(in SlotSet slots) => _pastLives is null && _lives?.AreFirst != false && slots.Without(_reachable).IsEmpty;
 
     public bool TryGet(int slot, out MemberRecord record)
     {
@@ -95,15 +102,13 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
     public NodeBlob? BlobAt(int slot) => LastBlobAt(slot) is { } blob && blob.Salt == SaltAt(slot) ? blob : null;
 
     /// <summary>The same, or while that has not come, the blob of the boot before it: most likely the same node, started again.</summary>
-    public NodeBlob? LastBlobAt(int slot) => _blobs?[slot];
+    public NodeBlob? LastBlobAt(int slot) => _blobs[slot];
 
     /// <summary>Live slots whose blob is not here.</summary>
     public SlotSet Unidentified()
     {
-        var lacking = _live;
-        if (_blobs is null)
-            return lacking;
-        for (var slot = _live.Next(0); slot >= 0; slot = _live.Next(slot + 1))
+        var (lacking, kept) = (_live, _live.And(_blobs.Slots));
+        for (var slot = kept.Next(0); slot >= 0; slot = kept.Next(slot + 1))
         {
             if (BlobAt(slot) is not null)
                 lacking.Remove(slot);
@@ -112,7 +117,7 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
     }
 
     /// <summary>Keeps the blob of a slot that is held.</summary>
-    public void SetBlob(int slot, NodeBlob blob) => (_blobs ??= new SlotBlobs()).Set(slot, blob);
+    public void SetBlob(int slot, NodeBlob blob) => _blobs.Set(slot, blob);
 
     public void Set(MemberRecord record, Instant now)
     {
@@ -132,27 +137,28 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
         Count(slot, new Life(record.Salt, record.Incarnation, record.Status), 1);
     }
 
-    /// <summary>Takes in a slot that was not held, alive: what nine in ten changes of a view are.</summary>
+    /// <summary>Takes in members at slots that were not held.</summary>
     /// <returns>What that adds to the hash.</returns>
-    public ulong Enter(int slot, ulong salt, uint incarnation)
+    public ulong Enter(in SlotSet slots, in Arrivals arrivals)
     {
-        HeldCount++;
-        Write(slot, salt, incarnation);
-        var hash = MemberRecord.HashOf(Key, slot, new Life(salt, incarnation, RecordStatus.Alive));
+        var (hash, incarnation) = (0UL, arrivals.Incarnation);
+        var shared = incarnation == MemberRecord.FirstLife && _pastLives is null ? known : null;
+        _held.Add(slots);
+        _live.Add(slots);
+        _reachable.Add(slots);
+        _known.Add(slots);
+        for (var i = 0; i < arrivals.Count; i++)
+        {
+            var (slot, salt) = (arrivals.Slots[i], arrivals.Salts[i]);
+            if (shared is null || shared[slot] != salt || salt == 0)
+                Write(slot, salt, incarnation);
+            hash += MemberRecord.HashOf(Key, slot, new Life(salt, incarnation, RecordStatus.Alive));
+        }
         Hash += hash;
-        _live.Add(slot);
-        _reachable.Add(slot);
-        LiveCount++;
-        ReachableCount++;
+        HeldCount += arrivals.Count;
+        LiveCount += arrivals.Count;
+        ReachableCount += arrivals.Count;
         return hash;
-    }
-
-    public void SetMet(int slot, bool isMet)
-    {
-        if (isMet)
-            _met.Add(slot);
-        else
-            _met.Remove(slot);
     }
 
     /// <summary>Forgets a slot that is held.</summary>
@@ -164,14 +170,17 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
         HeldCount--;
         _known.Remove(slot);
         _lives?.Remove(slot);
-        _blobs?.Remove(slot);
+        _blobs.Remove(slot);
     }
 
     private void Write(int slot, ulong salt, uint incarnation)
     {
         _held.Add(slot);
-        if (salt != 0 && incarnation == MemberRecord.FirstLife && known?[slot] == salt)
+        var pastLives = incarnation - MemberRecord.FirstLife;
+        if (salt != 0 && pastLives <= byte.MaxValue && known?[slot] == salt)
         {
+            if (pastLives > 0 || _pastLives is not null)
+                (_pastLives ??= new byte[BlockId.Slots])[slot] = (byte)pastLives;
             _known.Add(slot);
             _lives?.Remove(slot);
             return;

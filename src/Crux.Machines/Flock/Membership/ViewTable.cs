@@ -20,10 +20,8 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
     public static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(30);
 
     private readonly BlockIndex _blocks = new();
-    private readonly Dictionary<NetAddress, Slot> _acquaintances = [];
     private readonly Queue<(NetAddress Address, uint Incarnation, Instant At)> _burials = new();
     private ulong _graveWork;
-    private readonly List<NetAddress> _idle = [];
     private readonly ulong _myPriority = MemberRecord.PriorityOf(mySalt);
     private Instant _trimDue;
 
@@ -64,13 +62,16 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
     /// <summary>What the owner of thousands of machines knows of their boots.</summary>
     public KnownBoots? Known { get; set; }
 
-    public int AcquaintanceCount => _acquaintances.Count;
+    public int AcquaintanceCount { get; private set; }
 
     /// <summary>All blocks of which anything is known, in order.</summary>
-    public IReadOnlyList<ViewBlock> Blocks => _blocks.All;
+    public BlockIndex Blocks => _blocks;
 
     /// <summary>Hears of every member that became reachable (true) or ceased to be (false); for those that keep an order of their own.</summary>
     public Action<MemberRecord, bool>? Watcher { get; set; }
+
+    /// <summary>Hears in its place of those that come together.</summary>
+    public Action<Arrivals>? Greeter { get; set; }
 
     /// <summary>Live records, block by block. A walk over the whole view: not for every datagram.</summary>
     public IEnumerable<MemberRecord> Live
@@ -135,7 +136,7 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
     }
 
     /// <summary>Hears of every change of a record.</summary>
-    public Action<LifeChange>? Witness { get; set; }
+    public IViewWitness? Witness { get; set; }
 
     public ViewBlock? FindBlock(BlockId id) => _blocks.Find(id);
 
@@ -161,24 +162,25 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
     /// <summary>The acquaintance at an address of which anything is known; made where there was none. Null where nothing is known.</summary>
     public Slot? Find(NetAddress address)
     {
-        if (FindMet(address) is { } met)
+        if (FindBlock(BlockId.Of(address)) is not { } block)
+            return null;
+        var place = BlockId.SlotOf(address);
+        if (block.Met[place] is { } met)
         {
             met.UsedAt = Now;
             return met;
         }
-        var place = BlockId.SlotOf(address);
-        if (FindBlock(BlockId.Of(address)) is not { } block || !block.TryGet(place, out var record))
+        if (!block.TryGet(place, out var record))
             return null;
         var slot = new Slot(record, Now) { HeardAt = HeardAt?.Invoke(record.Salt) };
         slot.Know(block.BlobAt(place));
-        _acquaintances.Add(address, slot);
-        block.SetMet(place, true);
+        block.Met.Set(place, slot);
+        AcquaintanceCount++;
         return slot;
     }
 
     /// <summary>The acquaintance at an address, if there is one already.</summary>
-    public Slot? FindMet(NetAddress address) =>
-        FindBlock(BlockId.Of(address)) is { } block && block.Met.Has(BlockId.SlotOf(address)) ? _acquaintances[address] : null;
+    public Slot? FindMet(NetAddress address) => FindBlock(BlockId.Of(address))?.Met[BlockId.SlotOf(address)];
 
     /// <summary>The acquaintance at an address where a member lives.</summary>
     public Slot? FindLive(NetAddress address) => IsLive(address) ? Find(address) : null;
@@ -223,10 +225,9 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
         block.Set(record, now);
         IdentifiedCount += block.Live.Has(slot) && block.BlobAt(slot) is not null ? 1 : 0;
         Count(block, 1);
-        _blocks.Count(block);
-        if (block.Met.Has(slot))
+        _blocks.Recount(block);
+        if (block.Met[slot] is { } met)
         {
-            var met = _acquaintances[record.Address];
             met.Take(record, now);
             // Of two boots of one machine the first may prevail after all, and its blob has been here all the time.
             if (met.Blob is null)
@@ -245,25 +246,27 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
     /// <summary>Members beyond a partition that were never here: others told of them as that. A walk over the blocks.</summary>
     public int NeverHereCount => Blocks.Sum(static block => block.Partings is { } partings ? partings.NeverHere.And(block.Live).Without(block.Reachable).Count : 0);
 
-    /// <summary>Whether one more member finds room.</summary>
-    public bool HasRoom => LiveCount < maxMembers;
+    /// <summary>How many more members find room.</summary>
+    public int Room => maxMembers - LiveCount;
 
     /// <summary>The block, made where nothing is held of it yet; for <see cref="Enter"/>, which must follow.</summary>
     public ViewBlock BlockFor(BlockId id) => FindBlock(id) ?? AddBlock(id);
 
-    /// <summary>Takes in a member of whose slot nothing is held; there must be room. As <see cref="Put"/>, for less.</summary>
-    public void Enter(ViewBlock block, int slot, ulong salt, uint incarnation)
+    /// <summary>Takes in members of whose slots nothing is held; there must be room. As <see cref="Put"/> for each, for less.</summary>
+    public void Enter(ViewBlock block, in SlotSet slots, in Arrivals arrivals)
     {
-        Hash += block.Enter(slot, salt, incarnation);
-        _blocks.Count(block);
-        LiveCount++;
-        ReachableCount++;
-        AheadOfMe += MemberRecord.PriorityOf(salt) < _myPriority ? 1 : 0;
-        Growth.Note(Now, LiveCount);
-        (Version, ChangedAt) = (Version + 1, Now);
-        var address = block.Id.Slot((byte)slot);
-        Witness?.Invoke(new LifeChange(address, incarnation, salt, IsLive: true, IsEvicted: false, null, 0));
-        Watcher?.Invoke(new MemberRecord(address, incarnation, RecordStatus.Alive, salt), true);
+        Hash += block.Enter(slots, arrivals);
+        _blocks.Recount(block);
+        Growth.Note(Now, LiveCount + 1);
+        LiveCount += arrivals.Count;
+        ReachableCount += arrivals.Count;
+        var ahead = 0;
+        foreach (var salt in arrivals.Salts)
+            ahead += MemberRecord.PriorityOf(salt) < _myPriority ? 1 : 0;
+        AheadOfMe += ahead;
+        (Version, ChangedAt) = (Version + (ulong)arrivals.Count, Now);
+        Witness?.Came(arrivals);
+        Greeter?.Invoke(arrivals);
     }
 
     /// <summary>Keeps the verified blob of whoever lives at its address now.</summary>
@@ -287,7 +290,7 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
                 break;
             ForgetOldest();
         }
-        if (_acquaintances.Count > MaxIdle && now >= _trimDue)
+        if (AcquaintanceCount > MaxIdle && now >= _trimDue)
             Trim(now);
     }
 
@@ -295,22 +298,18 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
     {
         _trimDue = now + (IdleAfter / 4);
         var since = now - IdleAfter;
-        // In no order, which doesn't matter: each is judged by itself.
-        foreach (var (address, slot) in _acquaintances)
+        foreach (var block in Blocks)
         {
-            if (slot.IsIdle(since))
-                _idle.Add(address);
+            var met = block.Met.Slots;
+            for (var slot = met.Next(0); slot >= 0; slot = met.Next(slot + 1))
+            {
+                if (block.Met[slot]!.IsIdle(since))
+                    Part(block, slot);
+            }
         }
-        foreach (var address in _idle)
-            Part(address);
-        _idle.Clear();
     }
 
-    private void Part(NetAddress address)
-    {
-        _acquaintances.Remove(address);
-        FindBlock(BlockId.Of(address))?.SetMet(BlockId.SlotOf(address), false);
-    }
+    private void Part(ViewBlock block, int slot) => AcquaintanceCount -= block.Met.Remove(slot) ? 1 : 0;
 
     private void Count(ViewBlock block, int by)
     {
@@ -322,7 +321,7 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
 
     private void Note(MemberRecord? before, MemberRecord record, Instant now)
     {
-        Witness?.Invoke(new LifeChange(
+        Witness?.Changed(new LifeChange(
             record.Address, record.Incarnation, record.Salt, record.IsLive, record.Status == RecordStatus.Evicted,
             before is { IsLive: true } was ? was.Incarnation : null, before?.Salt ?? 0));
         if (before is { IsLive: true } || record.IsLive)
@@ -355,7 +354,7 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
         if (!IsCurrent(address, incarnation))
             return;
         var block = FindBlock(BlockId.Of(address))!;
-        Part(address);
+        Part(block, BlockId.SlotOf(address));
         block.Remove(BlockId.SlotOf(address));
         TombstoneCount--;
         if (block.HeldCount > 0)

@@ -20,7 +20,7 @@ public sealed class NewcomersTests
             // Now one, now hundreds at a time, so that the table is full again and again.
             for (var more = random.Next(20) == 0 ? random.Next(700) : random.Next(3); more > 0; more--)
             {
-                newcomers.Add(++salt, now);
+                newcomers.Add([++salt], now);
                 model.Add((salt, now));
             }
             if (random.Next(4) == 0)

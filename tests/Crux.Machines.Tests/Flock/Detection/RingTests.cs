@@ -43,6 +43,9 @@ public sealed class RingTests
                 else
                     members[at] = members[at] with { Incarnation = members[at].Incarnation + 1 };
             }
+            // Often several come and go before anybody asks.
+            if (_random.Next(2) == 0)
+                continue;
             foreach (var (side, isBefore) in new[] { (kept, false), (before, true) })
             {
                 if (side.IsStale)
@@ -65,5 +68,5 @@ public sealed class RingTests
     }
 
     private static ulong Distance(int ring, ulong mine, ulong other, bool before) =>
-        before ? Ring.PlacesOf(mine)[ring] - Ring.PlacesOf(other)[ring] : Ring.PlacesOf(other)[ring] - Ring.PlacesOf(mine)[ring];
+        before ? Ring.PlaceOf(mine, ring) - Ring.PlaceOf(other, ring) : Ring.PlaceOf(other, ring) - Ring.PlaceOf(mine, ring);
 }

@@ -30,7 +30,7 @@ public sealed class ViewBlockTests
             if (random.Next(4) != 0 == step < Steps / 2)
             {
                 // Salts of which each slot sees one again and again, and none is 0 more often than others: some are the known boot's, some another's.
-                var record = new MemberRecord(Id.Slot((byte)slot), (uint)random.Next(5), (RecordStatus)random.Next(4), (ulong)random.Next(3));
+                var record = new MemberRecord(Id.Slot((byte)slot), (uint)(random.Next(5) + (byte.MaxValue * random.Next(2))), (RecordStatus)random.Next(4), (ulong)random.Next(3));
                 if (random.Next(4) == 0)
                     boots.Add(record.Address, record.Salt);
                 block.Set(record, default);

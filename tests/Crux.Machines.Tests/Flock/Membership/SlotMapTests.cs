@@ -4,7 +4,7 @@ using Crux.Machines.Flock.Membership;
 namespace Crux.Machines.Tests.Flock.Membership;
 
 /// <summary>The blobs of a block beside an array that goes through the same.</summary>
-public sealed class SlotBlobsTests
+public sealed class SlotMapTests
 {
     private const int Steps = 3_000;
 
@@ -15,7 +15,7 @@ public sealed class SlotBlobsTests
     {
         var random = new SeededRandom(seed);
         NodeBlob[] some = [.. Enumerable.Range(1, 5).Select(Blob)];
-        var blobs = new SlotBlobs();
+        var blobs = new SlotMap<NodeBlob>();
         var model = new NodeBlob?[BlockId.Slots];
         for (var step = 0; step < Steps; step++)
         {
@@ -35,7 +35,7 @@ public sealed class SlotBlobsTests
         }
     }
 
-    private static void Same(NodeBlob?[] model, SlotBlobs blobs)
+    private static void Same(NodeBlob?[] model, SlotMap<NodeBlob> blobs)
     {
         for (var slot = 0; slot < BlockId.Slots; slot++)
         {

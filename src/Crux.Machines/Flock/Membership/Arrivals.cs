@@ -1,0 +1,34 @@
+namespace Crux.Machines.Flock.Membership;
+
+/// <summary>
+/// Members of one block that come into a view together: reachable, in one incarnation, and at addresses of which nothing was held. That is
+/// what nine in ten changes of a view are.
+/// </summary>
+public readonly ref struct Arrivals
+{
+    private readonly BlockId _block;
+
+    internal Arrivals(BlockId block, ReadOnlySpan<byte> slots, ReadOnlySpan<ulong> salts, uint incarnation)
+    {
+        (_block, Incarnation) = (block, incarnation);
+        Slots = slots;
+        Salts = salts;
+    }
+
+    /// <summary>How many they are; one at least.</summary>
+    public int Count => Slots.Length;
+
+    internal ReadOnlySpan<byte> Slots { get; }
+
+    internal ReadOnlySpan<ulong> Salts { get; }
+
+    internal uint Incarnation { get; }
+
+    /// <summary>Where one of them lives.</summary>
+    public NetAddress AddressOf(int index) => _block.Slot(Slots[index]);
+
+    /// <summary>The coming of one of them, as any other change is told.</summary>
+    public LifeChange ChangeOf(int index) => new(AddressOf(index), Incarnation, Salts[index], IsLive: true, IsEvicted: false, null, 0);
+
+    internal MemberRecord RecordOf(int index) => new(AddressOf(index), Incarnation, RecordStatus.Alive, Salts[index]);
+}
