@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Crux.Machines;
 
 /// <summary>Fixed mixing of 64-bit words: the same on every node and in every run, and not for secrets.</summary>
@@ -9,6 +11,7 @@ public static class Mix
     public static ulong Next(ref ulong state) => One(state += Golden);
 
     /// <summary>A word in which every bit hangs on every bit of <paramref name="value"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ulong One(ulong value)
     {
         value = (value ^ (value >> 30)) * 0xBF58_476D_1CE4_E5B9;
@@ -17,9 +20,11 @@ public static class Mix
     }
 
     /// <summary>Two words mixed into one; the order counts.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ulong Two(ulong first, ulong second) => One(One(first + Golden) ^ second);
 
     /// <summary>Three words mixed into one; the order counts.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ulong Three(ulong first, ulong second, ulong third) => Two(Two(first, second), third);
 
     /// <summary>A fixed hash of an address.</summary>

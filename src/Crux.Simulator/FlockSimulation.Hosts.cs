@@ -58,9 +58,10 @@ public sealed partial class FlockSimulation
         // Who hears what arrives at an address is settled within a shard.
         var shard = _wire.SomebodyAt(address)?.Shard ?? _windows.ShardOf(index);
         _nodes.Add(new SimulatedNode(index, address, credentials, Mix.Two(_options.Seed, (ulong)index), keySeed) { Flock = FlockOf(credentials), Shard = shard });
+        Plugs.Add(default);
         _wire.Attach(_nodes[index]);
         Boots.Reserve(address);
-        _digests.Add();
+        _digests.Add(default);
         if (keyOf != index)
         {
             // With its disk: how often that was started tells who was there first.
@@ -175,7 +176,10 @@ public sealed partial class FlockSimulation
     {
         ArgumentNullException.ThrowIfNull(nodes);
         foreach (var node in nodes)
+        {
             _nodes[node].Wire = wire;
+            Plugs[node] = _nodes[node].Plug;
+        }
         Links.Touch();
         // A wire that is laid before anybody runs disturbs nobody.
         if (_nodes.Exists(node => node.IsOn))

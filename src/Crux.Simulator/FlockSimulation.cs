@@ -1,4 +1,5 @@
 using Crux.Machines;
+using Crux.Machines.Flock;
 using Crux.Machines.Flock.Events;
 using Crux.Machines.Flock.Keys;
 using Crux.Machines.Flock.Membership;
@@ -26,7 +27,7 @@ public sealed partial class FlockSimulation : IDisposable
     private readonly SeededRandom _random;
     private readonly List<SimulatedNode> _nodes = [];
     private readonly List<Breach> _breaches = [];
-    private readonly DigestTable _digests = new();
+    private readonly NodeTable<FlockDigest> _digests = new();
     private readonly Windows _windows;
     private readonly Wire _wire;
     private readonly WitnessedCipherSource _ciphers;
@@ -79,12 +80,14 @@ public sealed partial class FlockSimulation : IDisposable
 
     internal Wire Wire => _wire;
 
+    internal NodeTable<Plug> Plugs => _wire.Plugs;
+
     internal KnownBoots Boots { get; } = new();
 
     internal SimulationOptions Options => _options;
 
     /// <summary>What every machine is started with.</summary>
-    internal Machines.Flock.FlockOptions Rules { get; }
+    internal FlockOptions Rules { get; }
 
     internal IFrameCipherSource Ciphers => _ciphers;
 
@@ -92,7 +95,11 @@ public sealed partial class FlockSimulation : IDisposable
 
     internal IReadOnlyList<SimulatedNode> Nodes => _nodes;
 
-    internal DigestTable Digests => _digests;
+    /// <summary>Grows whenever a node's digest or fence changes, or who runs and hears whom: while it stands still, another look shows the same.</summary>
+    internal long Version => Links.Version + _windows.Changes;
+
+    /// <summary>What every node's view came to after its last step.</summary>
+    internal NodeTable<FlockDigest> Digests => _digests;
 
     internal MembershipInvariants Membership => _membership;
 

@@ -1,7 +1,7 @@
 namespace Crux.Simulator;
 
 /// <summary>One node's clock: it began at some time of its own and may run a little fast or slow. There is no wall clock.</summary>
-internal sealed class NodeClock(long offset)
+internal struct NodeClock(long offset)
 {
     private const long Million = 1_000_000;
 
@@ -19,17 +19,18 @@ internal sealed class NodeClock(long offset)
     }
 
     /// <summary>What it shows at a time of the world's.</summary>
-    public Instant At(long world) => new(_own + (world - _world) + ((world - _world) * RatePpm / Million));
+    public readonly Instant At(long world) => new(_own + (world - _world) + ((world - _world) * RatePpm / Million));
 
     /// <summary>The first time of the world's at which it shows this instant.</summary>
-    public long WorldAt(Instant instant)
+    public readonly long WorldAt(Instant instant)
     {
         if (instant == Instant.Never)
             return long.MaxValue;
         var own = instant.Ticks - _own;
         if (RatePpm == 0)
             return _world + own;
-        var world = _world + (long)((Int128)own * Million / (Million + RatePpm));
+        var pace = Million + RatePpm;
+        var world = _world + (own / pace * Million) + (own % pace * Million / pace);
         while (At(world) < instant)
             world++;
         return world;

@@ -23,6 +23,8 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
     /// <summary>Its line out and its line in.</summary>
     public Shaper Uplink, Downlink;
 
+    public NodeClock Clock;
+
     /// <summary>The hash of all that happened to it.</summary>
     public TraceHash Trace;
 
@@ -38,10 +40,11 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
     public SimulatedNode(int index, NetAddress address, FlockCredentials credentials, ulong seed, ulong keySeed)
     {
         (Index, Address, Credentials, _seed) = (index, address, credentials, seed);
+        // What every event needs is made first, and so lies next to the node.
+        (Chance, View, Backlog) = (new SeededRandom(Mix.Two(seed, 5)), new(), new());
         _signer = new SimulatedSigner(Mix.Two(keySeed, 1));
         Id = NodeId.FromPublicKey(_signer.PublicKey.Span);
         Disk = new SimulatedDisk(Mix.Two(seed, 4));
-        Chance = new SeededRandom(Mix.Two(seed, 5));
         KeySeed = keySeed;
         Name = $"node{index}";
         // No two nodes' clocks agree, so a machine that compared instants of two nodes would be found out.
@@ -76,14 +79,17 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
     /// <summary>Equal seeds, equal keys: that is what a copied disk is.</summary>
     public ulong KeySeed { get; }
 
-    public NodeClock Clock { get; }
-
     public string Rack { get; set; } = "";
 
     /// <summary>Nodes on different wires hear nothing of each other.</summary>
     public int Wire { get; set; }
 
     public FlockMachine? Machine { get; private set; }
+
+    /// <summary>That of its machine, to be fetched together with that.</summary>
+    public Footprint? Footprint { get; private set; }
+
+    public Plug Plug => new(Address, Wire, Shard.Number);
 
     public bool IsOn => Machine is not null;
 
@@ -123,7 +129,7 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
 
     public bool IsServing { get; set; }
 
-    public Queue<(int From, int Payload)> Backlog { get; } = new();
+    public Queue<(int From, int Payload)> Backlog { get; }
 
     public ProbeSocket Probes => _probes ??= new ProbeSocket();
 
@@ -135,20 +141,23 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
     /// <summary>The next node at the same address; -1 where there is none.</summary>
     public int NextAtAddress { get; set; } = -1;
 
-    public NodeView View { get; } = new();
+    public NodeView View { get; }
 
     /// <summary>The fenced leader that it followed after its last step.</summary>
     public Fence? Fence { get; set; }
 
+    /// <summary>Whether its machine was called since <see cref="Fence"/> was looked at.</summary>
+    public bool HasActed { get; set; }
+
     public SimulatedDisk Disk { get; }
 
     /// <summary>The bursts of loss at its receiving end: of everything, or of what a certain node sends.</summary>
-    public ref BurstState WeatherOf(SimulatedNode sender, bool perLink)
+    public ref BurstState WeatherOf(int sender, bool perLink)
     {
         if (!perLink)
             return ref _weather;
         var links = _weathers ??= [];
-        var link = links.Count < MaxLinks || links.ContainsKey(sender.Index) ? sender.Index : sender.Index % MaxLinks;
+        var link = links.Count < MaxLinks || links.ContainsKey(sender) ? sender : sender % MaxLinks;
         return ref System.Runtime.InteropServices.CollectionsMarshal.GetValueRefOrAddDefault(links, link, out _);
     }
 
@@ -172,6 +181,7 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
             Witness = this,
             Known = boots,
         };
+        Footprint = Machine.Footprint;
         boots.Add(Machine);
         View.Forget();
     }
@@ -179,7 +189,7 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
     public void Stop()
     {
         Machine?.Dispose();
-        Machine = null;
+        (Machine, Footprint) = (null, null);
         Disk.Crash();
         IsPaused = false;
         ScheduledAt = long.MaxValue;

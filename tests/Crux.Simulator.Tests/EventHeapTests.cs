@@ -20,4 +20,26 @@ public sealed class EventHeapTests
             last = next;
         }
     }
+
+    [Fact]
+    public void An_agenda_shows_what_comes_next_whenever_it_was_put_there()
+    {
+        var (agenda, random, model, now) = (new Agenda(), new SeededRandom(2), new SortedSet<(long At, ulong Order)>(), 0L);
+        for (var i = 0UL; i < 10_000; i++)
+        {
+            if (model.Count == 0 || random.Next(2) == 0)
+            {
+                var at = now + random.Next(1 << random.Next(26));
+                agenda.Push(new SimulatedEvent(at, i, 0, -1, -1, SimulatedEventKind.Deadline));
+                model.Add((at, i));
+            }
+            else
+            {
+                var next = agenda.Pop();
+                Assert.Equal(model.Min, (now = next.At, next.Order));
+                model.Remove(model.Min);
+            }
+            Assert.Equal(model.Take(Agenda.Sight), agenda.Next.ToArray().Select(it => (it.At, it.Order)));
+        }
+    }
 }

@@ -30,6 +30,9 @@ public sealed partial class FlockMachine
         set => _state.View.Known = value;
     }
 
+    /// <summary>What to fetch before a call.</summary>
+    public Footprint Footprint { get; }
+
     /// <summary>The incarnation and the boot under which this node lives.</summary>
     public (uint Incarnation, ulong Salt) Life => (_state.Me.Record.Incarnation, _state.Me.Record.Salt);
 

@@ -61,7 +61,7 @@ public sealed partial class FlockMachine
 
     /// <summary>Reads what came back from an address to a socket that is not the flock's; nothing of it is taken over.</summary>
     public ProbeAnswer Examine(Instant now, NetAddress from, ReadOnlySpan<byte> datagram) => new(
-        _state.Gate.TryOpen(now, from, datagram, _state.Outbox.Opened, out var header, out var payload, out _) && !header.IsBound && payload[0] == (byte)Codec.MessageKind.Challenge,
+        _state.Gate.TryOpen(now, from, datagram, _state.Outbox.Scratch.Opened, out var header, out var payload, out _) && !header.IsBound && payload[0] == (byte)Codec.MessageKind.Challenge,
         _beacons.Read(from, datagram));
 
     /// <summary>Whom an order has to be for to be taken here.</summary>

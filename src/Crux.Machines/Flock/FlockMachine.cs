@@ -116,6 +116,19 @@ public sealed partial class FlockMachine : IDisposable
         _probation = new Probation(_state, _census, _leadership, _introductions);
         (_introductions.Probation, _census.IsOut, _census.AsksFirst) = (_probation, () => _probation.IsUnderWay, _probation.AsksFirst);
         _reception = new Reception(_state, _introductions, exchange, _exchanges, _blobs, new BlobAnswers(_state, mail), _census, _leadership, detection, _settlement, _goodbye, _orderExchange, _births, _foreigners, _attributes, _keys, _clones, _election);
+        // By the order in which the parts are made here: each extent takes in those that follow its first (ADR 0044).
+        Footprint = new Footprint(
+            _state, observers, _election.Fenced, _keys,
+            ofEveryCall:
+            [
+                new(_state, 10), new(_state.Gate, 12), new(_state.Gate.Cookies, 12), new(_state.BlobsWanted, 1), new(mail, 10), new(_rumors, 9), new(_census, 5), new(detection, 3),
+                new(_detector, 5), new(_settlement, 3), new(exchange, 5), new(_clones, 2), new(_reception, 4), new(_state.Random, 1), new(_state.Me, 3),
+            ],
+            ofEveryStep:
+            [
+                new(_leadership, 18), new(_keys, 20), new(_state.Admission, 4), new(alarms, 4), new(_roll, 3), new(detection, 32), new(callbacks, 4), new(pendingSeal, 5), new(_election.Roll, 12),
+                new(_refounding, 2), new(_births, 3), new(_foreigners, 3), new(_scanner, 9), new(_snapshots, 2), new(_probation, 3),
+            ]);
         _ranAt = now;
         NextDeadline = now;
     }
@@ -296,6 +309,7 @@ public sealed partial class FlockMachine : IDisposable
             NextDeadline = _snapshots.Due;
             return;
         }
+        Footprint.FetchStep();
         _clones.Tick();
         if (_state.AsideFor is null)
             StepAsMember();

@@ -33,11 +33,7 @@ public sealed class FlockOutbox
     /// <summary>Datagrams dropped because one step made too many, since this outbox was made.</summary>
     public long Dropped { get; private set; }
 
-    /// <summary>Room for the payload that is being read. It is needed for one step only, so machines with one owner need it once.</summary>
-    internal byte[] Opened { get; } = new byte[Codec.FrameHeader.MaxPayloadBytes];
-
-    /// <summary>The same for the one that is being written.</summary>
-    internal byte[] Draft { get; } = new byte[Codec.FrameHeader.MaxPayloadBytes];
+    internal Scratch Scratch { get; } = new();
 
     /// <summary>The bytes of one of <see cref="Datagrams"/>; valid until <see cref="Clear"/> or the machine's next step.</summary>
     public ReadOnlySpan<byte> BytesOf(in OutboundDatagram datagram) => _arena.AsSpan(datagram.Offset, datagram.Length);

@@ -26,7 +26,7 @@ internal sealed class Reception(
     public bool TryTake(NetAddress from, ReadOnlySpan<byte> datagram, out RejectReason reason)
     {
         (IsPlain, WasHello) = (false, false);
-        if (!state.Gate.TryOpen(state.Now, from, datagram, state.Outbox.Opened, out var header, out var payload, out reason))
+        if (!state.Gate.TryOpen(state.Now, from, datagram, state.Outbox.Scratch.Opened, out var header, out var payload, out reason))
             return false;
         var reader = new WireReader(payload);
         var kind = (MessageKind)reader.Byte();
@@ -229,7 +229,7 @@ internal sealed class Reception(
     {
         _claims.Clear();
         GossipCodec.ReadClaims(ref reader, _claims);
-        if (reader.Failed || !GossipCodec.AreSections(reader))
+        if (reader.Failed || !GossipCodec.AreSections(reader, state.View.Blocks))
             return false;
         census.Learn(ref reader, sender.Address, isSpread: true);
         exchange.Correct(sender, census.Outdated);

@@ -1,18 +1,18 @@
 namespace Crux.Simulator.Engine;
 
 /// <summary>
-/// Threads that share one short piece of work, again and again, and meet at its end. They spin for a few microseconds before they
+/// Threads that share one short piece of work, again and again, and meet at its end. They spin for up to a millisecond before they
 /// sleep: a window of a busy world is over sooner than a thread is woken. Nobody is waited for who has not begun: where the processors
-/// are wanted elsewhere, the owner does it all, and loses nothing but the help.
+/// are wanted elsewhere, the owner does it all.
 /// </summary>
 /// <remarks>One owner calls it.</remarks>
 internal sealed class Crew : IDisposable
 {
-    /// <summary>Looks for work before a thread sleeps, at most: some 100 us.</summary>
-    private const int MostSpins = 1_500;
+    /// <summary>Looks for work before a thread sleeps, at most: some 1 ms.</summary>
+    private const int MostSpins = 15_000;
 
     /// <summary>The same at least, where looking was mostly in vain: others want the processors too.</summary>
-    private const int LeastSpins = 16;
+    private const int LeastSpins = 256;
 
     private const int Idle = 0;
     private const int Invited = 1;

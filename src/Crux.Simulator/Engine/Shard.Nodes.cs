@@ -50,7 +50,7 @@ internal sealed partial class Shard
         if (due >= node.ScheduledAt || due == long.MaxValue)
             return;
         node.ScheduledAt = due;
-        Push(node, due, SimulatedEventKind.Deadline, node);
+        Push(node, due, SimulatedEventKind.Deadline, node.Index);
     }
 
     /// <summary>Ends a node's process in order, with its goodbyes.</summary>
@@ -107,7 +107,7 @@ internal sealed partial class Shard
     private void ComeIn(SimulatedNode node, int from, int payload)
     {
         var wire = _world.Wire;
-        var delivered = wire.Loses(Now, _nodes[from], node) ? null
+        var delivered = wire.Loses(Now, from, node) ? null
             : wire.Conditions.BandwidthBytesPerSecond is > 0 and var speed ? node.Downlink.Pass(Now, Payloads.Read(payload).Length + Traffic.HeaderBytes, speed)
             : Now;
         if (delivered == Now)
@@ -117,7 +117,7 @@ internal sealed partial class Shard
         }
         if (delivered is { } at)
         {
-            Push(node, at, SimulatedEventKind.Delivery, node, from, payload);
+            Push(node, at, SimulatedEventKind.Delivery, node.Index, from, payload);
             return;
         }
         Lost++;
@@ -147,7 +147,7 @@ internal sealed partial class Shard
         if (node.IsServing || node.IsPaused || node.Backlog.Count == 0)
             return;
         node.IsServing = true;
-        Push(node, Math.Max(node.BusyUntil, Now), SimulatedEventKind.Serve, node);
+        Push(node, Math.Max(node.BusyUntil, Now), SimulatedEventKind.Serve, node.Index);
     }
 
     private void Serve(SimulatedNode node)
@@ -190,7 +190,7 @@ internal sealed partial class Shard
         TraceFrame(node, bytes);
         var machine = node.Machine!;
         var before = machine.Counters.Accepted;
-        machine.Receive(node.ClockAt(Now), from < 0 ? Stranger : _nodes[from].Address, bytes, _outbox);
+        machine.Receive(node.ClockAt(Now), from < 0 ? Stranger : _world.Plugs[from].Address, bytes, _outbox);
         node.BusyUntil = Now + _world.Network.Processing.Ticks;
         if (machine.Counters.Accepted != before)
         {
@@ -223,15 +223,17 @@ internal sealed partial class Shard
 
     private void Flush(SimulatedNode node)
     {
+        node.HasActed = true;
         foreach (var write in _outbox.Writes)
-            Push(node, Now + node.Disk.Begin(write).Ticks, SimulatedEventKind.Written, node, node.Boots, checked((int)write.Ticket));
+            Push(node, Now + node.Disk.Begin(write).Ticks, SimulatedEventKind.Written, node.Index, node.Boots, checked((int)write.Ticket));
         SendAll(node);
         foreach (var raised in _outbox.Events)
             Tell(node, _world.Falsifies?.Invoke(node.Index, raised) ?? raised);
         if (_outbox.Dropped > 0)
             throw Failure($"{node.Name} made more than {FlockOutbox.MaxDatagrams} datagrams in one step.");
         _outbox.Clear();
-        _world.Digests[node.Index] = node.Machine!.Digest;
+        if (node.Machine!.Digest is var digest && digest != _world.Digests[node.Index])
+            (_world.Digests[node.Index], Changes) = (digest, Changes + 1);
     }
 
     private void Tell(SimulatedNode node, Machines.Flock.Events.FlockEvent news)
@@ -263,6 +265,6 @@ internal sealed partial class Shard
         if (flood.Forges && node.LastFrame.Length >= Flood.CopiedBytes)
             node.LastFrame.AsSpan(0, Flood.CopiedBytes).CopyTo(bytes);
         Arrive(node, -1, Payloads.Take(bytes));
-        Push(node, Now + flood.Period, SimulatedEventKind.Garbage, node, payload: which);
+        Push(node, Now + flood.Period, SimulatedEventKind.Garbage, node.Index, payload: which);
     }
 }

@@ -6,29 +6,32 @@ using Crux.Simulator.Time;
 namespace Crux.Simulator.Engine;
 
 /// <summary>
-/// A part of a world's nodes, and what is to happen to them. Within a window shards know nothing of each other: whatever a node does to
-/// another takes the network's least latency at least, and so lies beyond the window's end. So shards may run at once, in any order, on
-/// any number of threads, and the history is the same.
+/// A part of a world's nodes, and what is to happen to them. Whatever a node does to another takes the network's least latency at least, so a
+/// shard may run that far ahead of the slowest other one (Chandy and Misra, 1979): on any number of threads the history is the same.
 /// </summary>
 /// <remarks>One thread at a time. Nodes that share an address are in one shard.</remarks>
 internal sealed partial class Shard
 {
-    /// <summary>Shards of every world: more than processors, lest one with much to do keeps the others waiting.</summary>
-    public const int Count = 16;
+    /// <summary>Events after which mail is taken, sooner than it has to be: what is to be foreseen must be here.</summary>
+    private const int MailEvery = 4;
 
     private readonly FlockSimulation _world;
     private readonly List<SimulatedNode> _nodes;
-    private readonly EventHeap _heap = new();
+    private readonly Agenda _agenda = new();
     private readonly FlockOutbox _outbox = new();
-    private readonly List<SimulatedEvent> _abroad = [];
+    private readonly Shard[] _all;
+    private readonly HashSet<int> _failed = [];
+    private readonly Door[] _doors;
     private ulong _order;
     private int _steps;
 
-    public Shard(FlockSimulation world, List<SimulatedNode> nodes, PayloadStore store)
+    public Shard(FlockSimulation world, List<SimulatedNode> nodes, PayloadStore store, Shard[] all, Door[] doors, int number)
     {
-        (_world, _nodes) = (world, nodes);
+        (_world, _nodes, _all, _doors, Number) = (world, nodes, all, doors, number);
         Payloads = new PayloadPool(store);
     }
+
+    public int Number { get; }
 
     public PayloadPool Payloads { get; }
 
@@ -44,10 +47,10 @@ internal sealed partial class Shard
     /// <summary>Why it can't go on.</summary>
     public SimulationException? Stopped { get; private set; }
 
-    public (long At, ulong Order) StoppedAt => (Now, _order);
+    public (long At, ulong Order) StoppedAt { get; private set; }
 
-    /// <summary>Events for other shards, to be handed over when the window is over.</summary>
-    public List<SimulatedEvent> Abroad => _abroad;
+    /// <summary>How often the digest or the fence of one of its nodes changed.</summary>
+    public long Changes { get; private set; }
 
     public long Events { get; private set; }
 
@@ -62,20 +65,45 @@ internal sealed partial class Shard
 
     public long ReplaysAccepted { get; private set; }
 
-    public int Waiting => _heap.Count;
+    public int Waiting => _agenda.Count;
 
     /// <summary>When the next event happens; the end of time where none waits.</summary>
-    public long NextAt => _heap.NextAt;
+    public long NextAt => _agenda.NextAt;
 
-    /// <summary>The last round in which a thread took this shard on.</summary>
-    public int Round;
+    /// <summary>Runs towards a time, as far as no other shard can send it anything earlier.</summary>
+    /// <returns>Whether it got any further.</returns>
+    public bool Advance(long end)
+    {
+        var door = _doors[Number];
+        foreach (var other in _doors)
+            end = other == door ? end : Math.Min(end, other.Horizon + _world.Wire.LeastWay);
+        if (end <= door.Horizon)
+            return false;
+        // After the horizons were read: what was sent before them is here by now.
+        TakeMail();
+        Run(end);
+        door.Horizon = end;
+        return true;
+    }
+
+    public void TakeMail()
+    {
+        while (_doors[Number].Mail.TryDequeue(out var sent))
+            _agenda.Push(sent);
+    }
 
     /// <summary>Lets happen what happens before a time.</summary>
     public void Run(long end)
     {
-        while (_heap.NextAt < end)
+        while (_agenda.NextAt < end)
         {
-            var happening = _heap.Pop();
+            var happening = _agenda.Pop();
+            if (Stopped is not null && _failed.Contains(happening.Node))
+                continue;
+            _doors[Number].Horizon = happening.At;
+            if (IsAmongOthers && Events % MailEvery == 0)
+                TakeMail();
+            Foresee();
             (Now, _order, _steps) = (happening.At, happening.Order, 0);
             Events++;
             var node = _nodes[happening.Node];
@@ -85,13 +113,11 @@ internal sealed partial class Shard
             {
                 LookAtLeader(Happen(node, happening));
                 if (happening.Kind == SimulatedEventKind.Resume)
-                    Find(() => _world.Tell(_world.Leaders.Woke(node)));
+                    Woke(node);
             }
             catch (Exception error)
             {
-                // It is thrown where the world is run, when all that came before has been told.
-                Stopped = error as SimulationException ?? Failure($"{node.Name} threw at its {happening.Kind}: {error.Message}", error);
-                return;
+                Stop(node, error as SimulationException ?? Failure($"{node.Name} threw at its {happening.Kind}: {error.Message}", error));
             }
         }
     }
@@ -99,27 +125,26 @@ internal sealed partial class Shard
     /// <summary>What comes now is done from outside, between windows.</summary>
     public void EnterFromOutside(long now) => (Now, _order) = (now, 0);
 
-    public void Put(in SimulatedEvent added) => _heap.Push(added);
+    public void Put(in SimulatedEvent added) => _agenda.Push(added);
 
     /// <summary>Takes out all that is to happen, to be put elsewhere.</summary>
     public List<SimulatedEvent> TakeAll()
     {
         var all = new List<SimulatedEvent>();
-        while (_heap.Count > 0)
-            all.Add(_heap.Pop());
+        while (_agenda.Count > 0)
+            all.Add(_agenda.Pop());
         return all;
     }
 
     /// <summary>Has something happen that this node thought of, to itself or to another.</summary>
-    public void Push(SimulatedNode source, long at, SimulatedEventKind kind, SimulatedNode target, int from = -1, int payload = -1)
+    public void Push(SimulatedNode source, long at, SimulatedEventKind kind, int target, int from = -1, int payload = -1)
     {
-        var added = new SimulatedEvent(at, SimulatedEvent.OrderOf(source.Index, source.Thoughts++), target.Index, from, payload, kind);
-        if (target.Shard == this)
-            _heap.Push(added);
-        else if (IsAmongOthers)
-            _abroad.Add(added);
+        var added = new SimulatedEvent(at, SimulatedEvent.OrderOf(source.Index, source.Thoughts++), target, from, payload, kind);
+        var shard = target == source.Index || _all.Length == 1 ? Number : _world.Plugs[target].Shard;
+        if (shard != Number && IsAmongOthers)
+            _doors[shard].Mail.Enqueue(added);
         else
-            target.Shard.Put(added);
+            _all[shard].Put(added);
     }
 
     public void CountSent(int bytes)
@@ -137,14 +162,28 @@ internal sealed partial class Shard
 
     private SimulationException Failure(string what, Exception? inner = null) => _world.Failure(Now, what, inner);
 
+    // It is thrown where the world is run, when all that came before has been told. The other nodes end their window, be they in this shard or not.
+    private void Stop(SimulatedNode node, SimulationException why)
+    {
+        if (Stopped is null)
+            (Stopped, StoppedAt) = (why, (Now, _order));
+        _failed.Add(node.Index);
+        _outbox.Clear();
+    }
+
+    private void Woke(SimulatedNode node) => Find(() => _world.Tell(_world.Leaders.Woke(node)));
+
     private void LookAtLeader(SimulatedNode node)
     {
+        if (!node.HasActed)
+            return;
+        node.HasActed = false;
         var fence = node.Machine?.Fence;
         if (_world.Leaders.Falsifies is { } falsify)
             fence = falsify(node.Index, fence);
         if (fence == node.Fence)
             return;
-        node.Fence = fence;
+        (node.Fence, Changes) = (fence, Changes + 1);
         Follows(node, fence);
     }
 

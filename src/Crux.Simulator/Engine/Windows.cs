@@ -1,17 +1,21 @@
+using System.Runtime.ExceptionServices;
 using Crux.Simulator.Invariants;
 using Crux.Simulator.Time;
 
 namespace Crux.Simulator.Engine;
 
 /// <summary>
-/// Runs the shards of a world, window by window. A window begins with the next event of all and is as long as the network's least
-/// latency, so that nothing in it can reach another shard before its end: the shards run at once, and meet at the end. There what they
-/// sent each other is handed over, and what they found is told in the order of the history.
+/// Runs the shards of a world, window by window. A window begins with the next event of all and is ten times as long as the
+/// network's least latency. Within it the shards run at once, none further ahead than that latency; at its end they meet, and what they
+/// found is told in the order of the history.
 /// </summary>
 internal sealed class Windows : IDisposable
 {
     /// <summary>Fewer events in a window than this are done sooner by one thread than others are told of them.</summary>
-    private const double FewEvents = 12;
+    private const double FewEvents = 40;
+
+    /// <summary>Long enough that the shards have about as much to do, and so short that checkers see the world nearly as it was.</summary>
+    private const int Latencies = 10;
 
     /// <summary>Nodes that follow each other are in one shard, so that two threads seldom write to the same line of memory.</summary>
     private const int Neighbours = 8;
@@ -22,13 +26,13 @@ internal sealed class Windows : IDisposable
     private readonly FlockSimulation _world;
     private readonly List<SimulatedNode> _nodes;
     private readonly Shard[] _shards;
+    private readonly Door[] _doors;
     private readonly Lock _gate = new();
     private readonly List<string> _repeated = [];
     private readonly List<Finding> _told = [];
-    private readonly int _workers;
     private Crew? _crew;
+    private volatile Exception? _failure;
     private long _end;
-    private int _round;
     private long _events;
     private double _usual;
     private int _peak;
@@ -38,12 +42,18 @@ internal sealed class Windows : IDisposable
         ArgumentOutOfRangeException.ThrowIfLessThan(workers, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(workers, SimulationOptions.MaxWorkers);
         var store = new PayloadStore();
-        (_world, _nodes, _workers) = (world, nodes, workers);
-        _shards = [.. Enumerable.Range(0, Shard.Count).Select(_ => new Shard(world, nodes, store))];
+        (_world, _nodes) = (world, nodes);
+        _shards = new Shard[workers];
+        _doors = [.. _shards.Select(static _ => new Door())];
+        for (var number = 0; number < workers; number++)
+            _shards[number] = new Shard(world, nodes, store, _shards, _doors, number);
     }
 
     /// <summary>Nonces that a key met twice.</summary>
     public long NoncesRepeated { get; private set; }
+
+    /// <summary>How often the digest or the fence of a node changed.</summary>
+    public long Changes => _shards.Sum(static shard => shard.Changes);
 
     /// <summary>Where a node with an address of its own belongs.</summary>
     public Shard ShardOf(int node) => _shards[node / Neighbours % _shards.Length];
@@ -70,9 +80,9 @@ internal sealed class Windows : IDisposable
             reached(next);
             if (_world.Bounds.Breach(next) is { } full)
                 _world.Broken(Invariant.Bounded, full);
-            _end = Math.Min(next + _world.Wire.LeastWay, until + 1);
-            if (_workers > 1 && _usual >= FewEvents)
-                RunTogether();
+            _end = Math.Min(next + (Latencies * _world.Wire.LeastWay), until + 1);
+            if (_shards.Length > 1 && _usual >= FewEvents)
+                RunTogether(next);
             else
                 RunOneByOne();
             TellFindings(reached);
@@ -109,36 +119,73 @@ internal sealed class Windows : IDisposable
 
     private void RunOneByOne()
     {
-        foreach (var shard in _shards)
-            shard.Run(_end);
+        for (var next = NextAt(); next < _end; next = NextAt())
+        {
+            foreach (var shard in _shards)
+                shard.Run(_shards.Length == 1 ? _end : Math.Min(_end, next + _world.Wire.LeastWay));
+        }
     }
 
-    private void RunTogether()
+    private void RunTogether(long start)
     {
-        _crew ??= new Crew(_workers, RunSome);
-        _round++;
+        _crew ??= new Crew(_shards.Length, Work);
         foreach (var shard in _shards)
-            shard.IsAmongOthers = true;
+            (shard.IsAmongOthers, _doors[shard.Number].Horizon) = (true, start);
         _crew.Run();
+        if (_failure is { } failure)
+            ExceptionDispatchInfo.Throw(failure);
         foreach (var shard in _shards)
         {
             shard.IsAmongOthers = false;
-            foreach (ref readonly var sent in System.Runtime.InteropServices.CollectionsMarshal.AsSpan(shard.Abroad))
-                _nodes[sent.Node].Shard.Put(sent);
-            shard.Abroad.Clear();
+            shard.TakeMail();
         }
     }
 
-    // Each thread begins elsewhere, so that a shard is mostly the same one's; whoever is done early takes over from others.
-    private void RunSome(int worker)
+    // Each thread has a shard of its own, and keeps it to the window's end. The first one also sees to those whose thread has not come.
+    private void Work(int worker)
     {
-        var first = worker * _shards.Length / _workers;
-        for (var i = 0; i < _shards.Length; i++)
+        var (door, waiting) = (_doors[worker], default(SpinWait));
+        while (_failure is null && !door.TryEnter())
+            waiting.SpinOnce(sleep1Threshold: -1);
+        try
         {
-            var shard = _shards[(first + i) % _shards.Length];
-            if (Volatile.Read(ref shard.Round) != _round && Interlocked.Exchange(ref shard.Round, _round) != _round)
-                shard.Run(_end);
+            while (_failure is null && (door.Horizon < _end || (worker == 0 && !IsOver())))
+            {
+                if (_shards[worker].Advance(_end) || (worker == 0 && StandIn()))
+                    waiting.Reset();
+                else
+                    waiting.SpinOnce(sleep1Threshold: -1);
+            }
+            door.Leave();
         }
+        catch (Exception error)
+        {
+            // Memory has run out, most likely. The others must not wait for this shard.
+            _failure = error;
+        }
+    }
+
+    private bool StandIn()
+    {
+        var hasAdvanced = false;
+        for (var number = 1; number < _shards.Length; number++)
+        {
+            if (!_doors[number].TryEnter())
+                continue;
+            hasAdvanced |= _shards[number].Advance(_end);
+            _doors[number].Leave();
+        }
+        return hasAdvanced;
+    }
+
+    private bool IsOver()
+    {
+        foreach (var door in _doors)
+        {
+            if (door.Horizon < _end)
+                return false;
+        }
+        return true;
     }
 
     private void TellFindings(Action<long> reached)
@@ -146,11 +193,16 @@ internal sealed class Windows : IDisposable
         Shard? stopped = null;
         foreach (var shard in _shards)
         {
-            _told.AddRange(shard.Findings);
-            shard.Findings.Clear();
+            if (shard.Findings.Count > 0)
+            {
+                _told.AddRange(shard.Findings);
+                shard.Findings.Clear();
+            }
             if (shard.Stopped is not null && (stopped is null || shard.StoppedAt.CompareTo(stopped.StoppedAt) < 0))
                 stopped = shard;
         }
+        if (_told.Count == 0 && _repeated.Count == 0 && stopped is null)
+            return;
         _told.Sort();
         foreach (var finding in _told)
         {

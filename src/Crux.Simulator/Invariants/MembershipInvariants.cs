@@ -44,15 +44,7 @@ internal sealed class MembershipInvariants(IReadOnlyList<SimulatedNode> nodes, C
     public void Moved(SimulatedNode node) => residents.Add(node);
 
     /// <summary>Whether nothing can be wrong with those who came: all are of its flock, and it saw nobody's end. Else each has to be judged.</summary>
-    public bool AreHarmless(SimulatedNode reporter, in Arrivals arrivals)
-    {
-        for (var i = 0; i < arrivals.Count; i++)
-        {
-            if (!residents.Holds(arrivals.AddressOf(i), reporter.Flock))
-                return false;
-        }
-        return !reporter.View.SawEnds;
-    }
+    public bool AreHarmless(SimulatedNode reporter, in Arrivals arrivals) => !reporter.View.SawEnds && residents.HoldsAll(arrivals, reporter.Flock);
 
     /// <summary>What is wrong with a change in a node's view; null where nothing is.</summary>
     public (Invariant Invariant, string What)? Breach(SimulatedNode reporter, in LifeChange change, long at)

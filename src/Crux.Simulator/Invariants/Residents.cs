@@ -1,3 +1,4 @@
+using Crux.Machines.Flock.Membership;
 using Crux.Simulator.Network;
 
 namespace Crux.Simulator.Invariants;
@@ -5,14 +6,14 @@ namespace Crux.Simulator.Invariants;
 /// <summary>Who ever was at which address. The flock of each can be asked a hundred million times in one history.</summary>
 internal sealed class Residents(AddressPlaces places)
 {
-    private const int Nobody = 0, Several = -1;
+    private const short Nobody = 0, Several = -1;
 
     private static readonly List<SimulatedNode> None = [];
 
     private readonly Dictionary<NetAddress, List<SimulatedNode>> _all = [];
 
     // Numbers of flocks from 1 on, by place in the range.
-    private readonly int[] _flocks = new int[places.Count];
+    private readonly short[] _flocks = new short[places.Count];
 
     public void Add(SimulatedNode node)
     {
@@ -23,7 +24,7 @@ internal sealed class Residents(AddressPlaces places)
         if (!places.TryFind(node.Address, out var place))
             return;
         ref var flock = ref _flocks[place];
-        flock = flock == Nobody || flock == node.Flock + 1 ? node.Flock + 1 : Several;
+        flock = flock == Nobody || flock == node.Flock + 1 ? checked((short)(node.Flock + 1)) : Several;
     }
 
     public List<SimulatedNode> At(NetAddress address) => _all.GetValueOrDefault(address) ?? None;
@@ -31,6 +32,20 @@ internal sealed class Residents(AddressPlaces places)
     /// <summary>Whether a node of this flock is, or was, at an address.</summary>
     public bool Holds(NetAddress address, int flock) =>
         places.TryFind(address, out var place) && _flocks[place] is var known and not Several ? known == flock + 1 : Held(address, flock);
+
+    /// <summary>Whether nodes of this flock, and of no other, are or were at the addresses of all these; false also where it takes <see cref="Holds"/> to tell.</summary>
+    public bool HoldsAll(in Arrivals arrivals, int flock)
+    {
+        if (!places.TryFind(arrivals.AddressOf(0), out var first) || !places.TryFind(arrivals.AddressOf(arrivals.Count - 1), out _))
+            return false;
+        var block = (int)first - arrivals.Slots[0];
+        foreach (var slot in arrivals.Slots)
+        {
+            if (_flocks[block + slot] != flock + 1)
+                return false;
+        }
+        return true;
+    }
 
     // Apart, so that the usual answer makes no closure.
     private bool Held(NetAddress address, int flock) => At(address).Exists(node => node.Flock == flock);

@@ -1,7 +1,9 @@
+using Crux.Machines.Flock;
+
 namespace Crux.Simulator.Invariants;
 
 /// <summary>What must hold at rest: one view and one leader in each part of the world whose nodes can hear each other.</summary>
-internal sealed class RestInvariants(IReadOnlyList<SimulatedNode> nodes, DigestTable digests, Connectivity links)
+internal sealed class RestInvariants(IReadOnlyList<SimulatedNode> nodes, NodeTable<FlockDigest> digests, Connectivity links)
 {
     private long _version = -1;
     private List<List<SimulatedNode>> _parts = [];
@@ -30,6 +32,8 @@ internal sealed class RestInvariants(IReadOnlyList<SimulatedNode> nodes, DigestT
             full += digest.Reachable == part.Count ? 1 : 0;
             same += digest.View == first.View ? 1 : 0;
             leader = digest.Leader == leader ? leader : null;
+            if (fence is null)
+                continue;
             fence = node.Fence is { } its && its.Lineage == fence?.Lineage && its.Term == fence?.Term && its.Leader == leader ? fence : null;
             isHeld |= node.Fence is { IsMine: true } && node.Id == leader;
         }
@@ -56,7 +60,7 @@ internal sealed class RestInvariants(IReadOnlyList<SimulatedNode> nodes, DigestT
                 continue;
             var kind = (node.Flock, node.Wire, links.ClassOf(node.Index));
             if (kind != last && !byKind.TryGetValue(kind, out same))
-                byKind.Add(kind, same = []);
+                byKind.Add(kind, same = new(byKind.Count == 0 ? nodes.Count : 0));
             last = kind;
             same!.Add(node);
         }
@@ -78,7 +82,7 @@ internal sealed class RestInvariants(IReadOnlyList<SimulatedNode> nodes, DigestT
             if (joined is [{ Count: > 1 } only] && !links.Connects(only[0].Index, only[1].Index))
                 parts.AddRange(only.Select(node => new List<SimulatedNode> { node }));
             else
-                parts.Add([.. joined.SelectMany(kind => kind)]);
+                parts.Add(joined is [var one] ? one : [.. joined.SelectMany(kind => kind)]);
         }
         return parts;
     }

@@ -4,9 +4,12 @@ using Crux.Machines.Flock.Keys;
 namespace Crux.Simulator.Invariants;
 
 /// <summary>A cipher whose nonces are written down.</summary>
-internal sealed class WitnessedCipher(IFrameCipher inner, WitnessedCipherSource source, UInt128 key) : IFrameCipher
+internal sealed class WitnessedCipher(WitnessedCipherSource source, UInt128 key) : IFrameCipher
 {
     private SealLedger? _ledger;
+
+    /// <summary>Made after this one, and so fetched with it.</summary>
+    public required IFrameCipher Inner { get; init; }
 
     /// <summary>Stands for its key.</summary>
     public UInt128 Key => key;
@@ -16,11 +19,11 @@ internal sealed class WitnessedCipher(IFrameCipher inner, WitnessedCipherSource 
         _ledger ??= source.LedgerOf(key);
         if (!_ledger.Take(((UInt128)BinaryPrimitives.ReadUInt32BigEndian(nonce) << 64) | BinaryPrimitives.ReadUInt64BigEndian(nonce[sizeof(uint)..])))
             source.TellRepeated(nonce);
-        inner.Seal(nonce, associated, text, tag);
+        Inner.Seal(nonce, associated, text, tag);
     }
 
     public bool TryOpen(ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> associated, ReadOnlySpan<byte> sealedText, ReadOnlySpan<byte> tag, Span<byte> text) =>
-        inner.TryOpen(nonce, associated, sealedText, tag, text);
+        Inner.TryOpen(nonce, associated, sealedText, tag, text);
 
-    public void Dispose() => inner.Dispose();
+    public void Dispose() => Inner.Dispose();
 }

@@ -17,16 +17,16 @@ internal sealed class WitnessedCipherSource(IFrameCipherSource inner, Action<str
     private readonly Lock _gate = new();
     private readonly Dictionary<UInt128, SealLedger> _ledgers = [];
 
-    public IFrameCipher Create(ReadOnlySpan<byte> key) => new WitnessedCipher(inner.Create(key), this, NameOf(key, 0));
+    public IFrameCipher Create(ReadOnlySpan<byte> key) => new WitnessedCipher(this, NameOf(key, 0)) { Inner = inner.Create(key) };
 
     public IFrameCipher Derive(ReadOnlySpan<byte> secret, ReadOnlySpan<byte> purpose)
     {
         var key = NameOf(purpose, NameOf(secret, 1));
         if (_shared is null)
-            return new WitnessedCipher(inner.Derive(secret, purpose), this, key);
+            return new WitnessedCipher(this, key) { Inner = inner.Derive(secret, purpose) };
         ref var place = ref _shared[(ulong)key % MaxShared];
         if (Volatile.Read(ref place) is not { } cipher || cipher.Key != key)
-            Volatile.Write(ref place, cipher = new WitnessedCipher(inner.Derive(secret, purpose), this, key));
+            Volatile.Write(ref place, cipher = new WitnessedCipher(this, key) { Inner = inner.Derive(secret, purpose) });
         return cipher;
     }
 

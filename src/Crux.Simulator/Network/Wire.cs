@@ -15,6 +15,8 @@ internal sealed class Wire(List<SimulatedNode> nodes, AddressPlaces places)
 
     public NetworkConditions Conditions { get; set; } = new();
 
+    public NodeTable<Plug> Plugs { get; } = new();
+
     public Connectivity Links { get; } = new();
 
     /// <summary>Whatever one node does to another takes so long at least.</summary>
@@ -33,6 +35,7 @@ internal sealed class Wire(List<SimulatedNode> nodes, AddressPlaces places)
     {
         node.NextAtAddress = HeadAt(node.Address);
         SetHead(node.Address, node.Index);
+        Plugs[node.Index] = node.Plug;
     }
 
     /// <summary>Takes a node away from its address.</summary>
@@ -76,11 +79,11 @@ internal sealed class Wire(List<SimulatedNode> nodes, AddressPlaces places)
             leaves = sent;
         }
         var payload = shard.Payloads.Take(bytes);
-        shard.Push(from, leaves + Way(from), SimulatedEventKind.Arrival, nodes[target], from.Index, payload);
+        shard.Push(from, leaves + Way(from), SimulatedEventKind.Arrival, target, from.Index, payload);
         if (Conditions.Duplication > 0 && from.Chance.NextDouble() < Conditions.Duplication)
         {
             shard.Payloads.Share(payload);
-            shard.Push(from, leaves + Way(from), SimulatedEventKind.Arrival, nodes[target], from.Index, payload);
+            shard.Push(from, leaves + Way(from), SimulatedEventKind.Arrival, target, from.Index, payload);
         }
     }
 
@@ -98,9 +101,9 @@ internal sealed class Wire(List<SimulatedNode> nodes, AddressPlaces places)
     }
 
     /// <summary>Whether a datagram is lost before it reaches a node's line.</summary>
-    public bool Loses(long now, SimulatedNode from, SimulatedNode to)
+    public bool Loses(long now, int from, SimulatedNode to)
     {
-        if (from.Wire != to.Wire || (Links.IsCut && !Links.Carries(from.Index, to.Index)) || Swallows?.Invoke(from.Index, to.Index) == true)
+        if (Plugs[from].Wire != to.Wire || (Links.IsCut && !Links.Carries(from, to.Index)) || Swallows?.Invoke(from, to.Index) == true)
             return true;
         if (to.LossIn > 0 && to.Chance.NextDouble() < to.LossIn)
             return true;
@@ -113,7 +116,7 @@ internal sealed class Wire(List<SimulatedNode> nodes, AddressPlaces places)
         if (Conditions.Replay <= 0 || target.Chance.NextDouble() >= Conditions.Replay)
             return;
         target.Shard.Payloads.Share(payload);
-        target.Shard.Push(target, now + 1 + target.Chance.Next(Conditions.ReplayWithin).Ticks, SimulatedEventKind.Replay, target, from, payload);
+        target.Shard.Push(target, now + 1 + target.Chance.Next(Conditions.ReplayWithin).Ticks, SimulatedEventKind.Replay, target.Index, from, payload);
     }
 
     private static int[] NewPlaces(uint addresses)

@@ -27,7 +27,7 @@ internal sealed class Detector
     private readonly Inquest _inquest;
     private readonly Survey _survey;
     private readonly Jury _jury;
-    private readonly SortedList<NetAddress, Doubt> _doubts = [];
+    private readonly Doubts _doubts = new();
     private readonly Recurrences _past;
     private readonly List<Doubt> _current = [];
     private readonly Predicate<NetAddress> _isInDoubt;
@@ -37,7 +37,7 @@ internal sealed class Detector
 
     public Detector(FlockState state, Questions questions, AlarmBook alarms, Observers observers, LossMeter loss, Ears ears, Hearing hearing, HearingTest test, Pulse pulse, Inquest inquest, Survey survey, Jury jury)
     {
-        (_past, _dropped, _isInDoubt, _isOver) = (new Recurrences(state), new DroppedAlarms(state, alarms), _doubts.ContainsKey, doubt => !_doubts.ContainsKey(doubt.Record.Address));
+        (_past, _dropped, _isInDoubt, _isOver) = (new Recurrences(state), new DroppedAlarms(state, alarms), _doubts.Has, doubt => !_doubts.Has(doubt.Record.Address));
         (_state, _questions, _alarms, _observers, _loss, _ears, _hearing, _test, _pulse, _inquest, _survey, _jury) = (state, questions, alarms, observers, loss, ears, hearing, test, pulse, inquest, survey, jury);
     }
 
@@ -61,12 +61,11 @@ internal sealed class Detector
             var window = _loss.WindowFor(_observers.BeatInterval);
             foreach (var subject in _observers.Beating)
             {
-                if (subject.Rank < Observers.BeatObservers && !_doubts.ContainsKey(subject.Address))
+                if (subject.Rank < Observers.BeatObservers && !_doubts.Has(subject.Address))
                     due = Instant.Min(due, Instant.Max(DoubtDue(subject, window), _state.JudgesFrom));
             }
-            // By place: an enumerator is an object, and this is asked after every datagram.
-            for (var i = 0; i < _doubts.Count; i++)
-                due = Instant.Min(due, _doubts.GetValueAtIndex(i).NextStep);
+            foreach (var doubt in _doubts.All)
+                due = Instant.Min(due, doubt.NextStep);
             return Instant.Min(due, Instant.Min(_ears.Due, _pulse.Due));
         }
     }
@@ -87,6 +86,7 @@ internal sealed class Detector
     public void Tick()
     {
         _observers.Refresh();
+        _doubts.Fetch();
         _pulse.Tick();
         _test.Tick();
         // What is counted are seconds of beats: there is no need to look after each datagram.
@@ -134,8 +134,7 @@ internal sealed class Detector
     {
         _ears.OnAck(from, number);
         _test.OnAck(from, number);
-        if (_doubts.TryGetValue(from.Address, out var doubt))
-            doubt.OnAnswer(number, heard, _state.Now, _ears);
+        _doubts.Find(from.Address)?.OnAnswer(number, heard, _state.Now, _ears);
     }
 
     /// <summary>Another observer doubts a member: ask too. If it is this node, let all hear that it lives.</summary>
@@ -205,8 +204,7 @@ internal sealed class Detector
 
     private void LookForSilence()
     {
-        var (primary, silent, since) = (0, 0, _state.Now);
-        var window = _loss.WindowFor(_observers.BeatInterval);
+        var (primary, silent, since, window) = (0, 0, _state.Now, _loss.WindowFor(_observers.BeatInterval));
         foreach (var subject in _observers.Beating)
         {
             if (subject.Rank >= Observers.BeatObservers)
@@ -214,7 +212,7 @@ internal sealed class Detector
             primary++;
             if (_state.Now >= DoubtDue(subject, window))
                 Begin(subject, isTrial: _past.IsMany(subject.Address)).IsPrivate = false;
-            if (!_doubts.TryGetValue(subject.Address, out var doubt) || doubt is not { SharedAt: not null, IsTrial: false })
+            if (_doubts.Find(subject.Address) is not { SharedAt: not null, IsTrial: false } doubt)
                 continue;
             silent++;
             since = Instant.Min(since, doubt.StartedAt);
@@ -233,11 +231,12 @@ internal sealed class Detector
 
     private Doubt Begin(Slot subject, bool isTrial)
     {
-        if (_doubts.TryGetValue(subject.Address, out var doubt) && doubt.IsCurrent)
-            return doubt;
+        if (_doubts.Find(subject.Address) is { IsCurrent: true } current)
+            return current;
         _state.Counters.Doubts++;
         subject.IsPinned = true;
-        doubt = _doubts[subject.Address] = new Doubt(subject, _state.Now);
+        var doubt = new Doubt(subject, _state.Now);
+        _doubts.Set(doubt);
         if (isTrial)
             doubt.Try(_state.Now, _ears);
         return doubt;
@@ -263,7 +262,7 @@ internal sealed class Detector
         _dropped.Tick();
         if (_doubts.Count == 0)
             return;
-        _current.AddRange(_doubts.Values);
+        _current.AddRange(_doubts.All);
         // One doubt may be the reason for others: they are appended.
         for (var i = 0; i < _current.Count; i++)
         {
@@ -278,7 +277,8 @@ internal sealed class Detector
             else if ((doubt.IsAsked && isTurn) || _state.Now >= doubt.NextStep)
                 Step(doubt, isTurn);
         }
-        _current.RemoveAll(_isOver);
+        if (_current.Count != _doubts.Count)
+            _current.RemoveAll(_isOver);
     }
 
     private void Step(Doubt doubt, bool isTurn)
@@ -360,7 +360,7 @@ internal sealed class Detector
             _survey.Open();
         foreach (var watcher in _observers.Of(doubt.Record))
         {
-            if (watcher == _state.Self.Address || _doubts.ContainsKey(watcher) || _state.View.FindLive(watcher) is not { } slot)
+            if (watcher == _state.Self.Address || _doubts.Has(watcher) || _state.View.FindLive(watcher) is not { } slot)
                 continue;
             var asked = Begin(slot, isTrial: false);
             asked.IsPrivate = true;

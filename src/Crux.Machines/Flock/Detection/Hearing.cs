@@ -36,7 +36,10 @@ internal sealed class Hearing(FlockState state, Observers observers, HearingTest
     /// <summary>What is told by who runs late, and neither doubts nor alarms for a moment.</summary>
     public const byte JudgesNobody = 254;
 
-    private readonly Queue<(Slot From, Instant At)> _beats = new();
+    // Those of three members for as long as they are remembered, and a few more.
+    private const int UsualBeats = 24;
+
+    private readonly Queue<(Slot From, Instant At)> _beats = new(UsualBeats);
     private Instant _lastAt;
 
     /// <summary>A beat came.</summary>

@@ -73,6 +73,7 @@ internal sealed class Observers
         if (!IsSmall && after.Current == OfMe && _before.Version == _beforeVersion && _afterVersion >= 0)
             return;
         (_beforeVersion, _afterVersion) = (_before.Version, 0);
+        FetchNeighbours(after);
         FindSubjects();
         Pin(false);
         OfMe = Of(_state.Me.Record);
@@ -165,6 +166,21 @@ internal sealed class Observers
         foreach (var address in _unused)
             _known.Remove(address);
         _unused.Clear();
+    }
+
+    // A large flock that forms gives each member other neighbours dozens of times: block, list and acquaintance of all are fetched side by side.
+    private void FetchNeighbours(Watchers after)
+    {
+        Span<NetAddress> all = stackalloc NetAddress[2 * Ring.Count];
+        for (var ring = 0; ring < Ring.Count; ring++)
+            all[ring] = _before.On(ring) ?? default;
+        after.Current.CopyTo(all[Ring.Count..]);
+        foreach (var address in all)
+            _state.View.Blocks.Fetch(BlockId.Of(address));
+        foreach (var address in all)
+            _state.View.FindBlock(BlockId.Of(address))?.Met.Fetch(BlockId.SlotOf(address));
+        foreach (var address in all)
+            Prefetch.Lines(_state.View.FindMet(address), 5);
     }
 
     private void FindSubjects()

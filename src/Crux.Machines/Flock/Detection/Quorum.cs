@@ -15,6 +15,7 @@ internal sealed class Quorum(FlockState state)
     private Instant? _splitAt;
     private Instant? _hereSince;
     private int _whole;
+    private (ulong Version, int Count) _neverHere;
 
     /// <summary>Looks anew; to be called each second. Without anybody unreachable there is nothing to decide.</summary>
     public void Review()
@@ -28,8 +29,10 @@ internal sealed class Quorum(FlockState state)
             return;
         }
         _splitAt ??= state.Now;
+        if (_neverHere.Version != view.Version)
+            _neverHere = (view.Version, view.NeverHereCount);
         // Who comes back after long brings some that left meanwhile and are forgotten here. They are no loss, unless it is this node that came to others.
-        var neverHere = _whole * 2 > view.ReachableCount ? view.NeverHereCount : 0;
+        var neverHere = _whole * 2 > view.ReachableCount ? _neverHere.Count : 0;
         if (view.ReachableCount * 2 > view.LiveCount - neverHere + view.EvictedSince(_splitAt.Value - OneBlow))
             _hereSince ??= state.Now;
         else

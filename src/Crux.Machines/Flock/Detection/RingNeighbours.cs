@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using Crux.Machines.Flock.Membership;
 
@@ -13,8 +14,11 @@ internal sealed class RingNeighbours(ulong salt, NetAddress self, bool before)
     private OnRings<NetAddress> _who;
     private ulong _gone;
 
+    // A bit for each ring whose neighbour has gone.
+    private int _vacant = (1 << Ring.Count) - 1;
+
     /// <summary>A neighbour has gone: <see cref="Rebuild"/> before asking.</summary>
-    public bool IsStale { get; private set; } = true;
+    public bool IsStale => _vacant != 0;
 
     /// <summary>Grows with every change.</summary>
     public int Version { get; private set; }
@@ -24,28 +28,21 @@ internal sealed class RingNeighbours(ulong salt, NetAddress self, bool before)
     /// <summary>The neighbour on a ring; null where there is nobody else.</summary>
     public NetAddress? On(int ring) => _distances[ring] == ulong.MaxValue ? null : _who[ring];
 
-    public bool Holds(NetAddress address)
-    {
-        for (var ring = 0; ring < Ring.Count; ring++)
-        {
-            if (_who[ring] == address && _distances[ring] != ulong.MaxValue)
-                return true;
-        }
-        return false;
-    }
-
     public void Enter(in MemberRecord member)
     {
         if (member.Address == self)
             return;
-        if (IsStale)
-        {
-            // The same boot in another life: nobody has moved.
-            IsStale = _gone != member.Salt;
-            _gone = 0;
+        // The same boot in another life: nobody has moved.
+        if (_gone != 0 && _gone == member.Salt)
+            _vacant = 0;
+        _gone = 0;
+        if (!IsNear(member.Salt))
             return;
+        for (var ring = 0; ring < Ring.Count; ring++)
+        {
+            if (DistanceOf(member.Salt, ring) is var distance && distance < _distances[ring])
+                (_distances[ring], _who[ring], Version) = (distance, member.Address, Version + 1);
         }
-        Compare(member.Salt, member.Address);
     }
 
     public void Enter(in Arrivals arrivals)
@@ -53,60 +50,62 @@ internal sealed class RingNeighbours(ulong salt, NetAddress self, bool before)
         var salts = arrivals.Salts;
         for (var i = 0; i < salts.Length; i++)
         {
-            if (IsStale || IsNearer(salts[i]))
+            if (IsStale || IsNear(salts[i]))
                 Enter(arrivals.RecordOf(i));
         }
     }
 
     public void Leave(in MemberRecord member)
     {
-        if (!Holds(member.Address))
+        if (!IsNear(member.Salt))
             return;
-        _gone = IsStale ? 0 : member.Salt;
-        IsStale = true;
+        var left = 0;
+        for (var ring = 0; ring < Ring.Count; ring++)
+            left |= On(ring) == member.Address ? 1 << ring : 0;
+        if (left != 0)
+            (_gone, _vacant) = (IsStale ? 0 : member.Salt, _vacant | left);
     }
 
-    /// <summary>Searches the view again.</summary>
+    /// <summary>Searches the view again, on the rings whose neighbour has gone.</summary>
     public void Rebuild(ViewTable view, Predicate<ulong>? except = null)
     {
-        (IsStale, _gone) = (false, 0);
-        Version++;
-        _distances[..].Fill(ulong.MaxValue);
+        for (var rings = _vacant; rings != 0; rings &= rings - 1)
+            _distances[BitOperations.TrailingZeroCount(rings)] = ulong.MaxValue;
+        foreach (var block in view.Blocks)
+            Prefetch.Lines(block, 4);
+        Span<ulong> room = stackalloc ulong[BlockId.Slots];
         foreach (var block in view.Blocks)
         {
-            for (var word = 0; word < SlotSet.Words; word++)
-            {
-                for (var bits = block.Reachable[word]; bits != 0; bits &= bits - 1)
-                {
-                    var slot = (word << 6) + System.Numerics.BitOperations.TrailingZeroCount(bits);
-                    if (block.SaltAt(slot) is var other && IsNearer(other) && block.Id.Slot((byte)slot) is var address && address != self && except?.Invoke(other) != true)
-                        Compare(other, address);
-                }
-            }
+            var salts = block.SaltsOf(block.Reachable, room);
+            for (var rings = _vacant; rings != 0; rings &= rings - 1)
+                Search(block, salts, BitOperations.TrailingZeroCount(rings), except);
+        }
+        (_vacant, _gone, Version) = (0, 0, Version + 1);
+    }
+
+    private void Search(ViewBlock block, ReadOnlySpan<ulong> salts, int ring, Predicate<ulong>? except)
+    {
+        // The distance of who stands one salt further is what each salt further adds.
+        var (mine, step, least) = (salt, DistanceOf(salt + 1, ring), _distances[ring]);
+        for (var i = 0; i < salts.Length; i++)
+        {
+            var distance = (salts[i] - mine) * step;
+            if (distance < least && block.Id.Slot((byte)block.Reachable.At(i)) is var address && address != self && except?.Invoke(salts[i]) != true)
+                (_distances[ring], _who[ring]) = (least = distance, address);
         }
     }
 
     private ulong WayTo(ulong other) => before ? salt - other : other - salt;
 
-    // Hardly anybody is nearer than all that were here. Written out, for it is asked of every member.
+    private ulong DistanceOf(ulong other, int ring) => Ring.PlaceOf(WayTo(other), ring);
+
+    // Hardly anybody is as near as a neighbour. Written out, for it is asked of every member.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private bool IsNearer(ulong other)
+    private bool IsNear(ulong other)
     {
         var way = WayTo(other);
-        return Ring.PlaceOf(way, 0) < _distances[0] || Ring.PlaceOf(way, 1) < _distances[1] || Ring.PlaceOf(way, 2) < _distances[2] || Ring.PlaceOf(way, 3) < _distances[3]
-            || Ring.PlaceOf(way, 4) < _distances[4] || Ring.PlaceOf(way, 5) < _distances[5] || Ring.PlaceOf(way, 6) < _distances[6] || Ring.PlaceOf(way, 7) < _distances[7];
-    }
-
-    private void Compare(ulong other, NetAddress address)
-    {
-        for (var ring = 0; ring < Ring.Count; ring++)
-        {
-            var distance = Ring.PlaceOf(WayTo(other), ring);
-            if (distance >= _distances[ring])
-                continue;
-            (_distances[ring], _who[ring]) = (distance, address);
-            Version++;
-        }
+        return Ring.PlaceOf(way, 0) <= _distances[0] || Ring.PlaceOf(way, 1) <= _distances[1] || Ring.PlaceOf(way, 2) <= _distances[2] || Ring.PlaceOf(way, 3) <= _distances[3]
+            || Ring.PlaceOf(way, 4) <= _distances[4] || Ring.PlaceOf(way, 5) <= _distances[5] || Ring.PlaceOf(way, 6) <= _distances[6] || Ring.PlaceOf(way, 7) <= _distances[7];
     }
 
     [InlineArray(Ring.Count)]

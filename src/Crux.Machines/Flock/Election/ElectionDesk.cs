@@ -46,6 +46,8 @@ internal sealed class ElectionDesk
     /// <summary>Who should vote.</summary>
     public VoterRoll Roll { get; }
 
+    public FencedElection Fenced => _election;
+
     /// <summary>When something is due that no message brings about.</summary>
     public Instant Due => !IsHeld ? Instant.Never : Instant.Min(Instant.Min(_election.Due, _retirement.Due), IsFenced ? _reviewDue : _founding.Due);
 

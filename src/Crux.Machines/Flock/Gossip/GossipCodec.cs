@@ -1,5 +1,6 @@
 using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Election;
+using Crux.Machines.Flock.Membership;
 
 namespace Crux.Machines.Flock.Gossip;
 
@@ -33,12 +34,15 @@ internal static class GossipCodec
             claims.Add(LeaderClaim.Read(ref message));
     }
 
-    /// <summary>Whether nothing but whole sections follows. Nothing is believed of a message before.</summary>
-    public static bool AreSections(WireReader message)
+    /// <summary>Whether nothing but whole sections follows. Nothing is believed of a message before; meanwhile the blocks that it is about are fetched.</summary>
+    public static bool AreSections(WireReader message, BlockIndex? blocks = null)
     {
         var cursor = default(BlockCursor);
         while (!message.AtEnd && !message.Failed)
-            RecordSection.Read(ref message, ref cursor);
+        {
+            var block = RecordSection.Read(ref message, ref cursor).Block;
+            blocks?.Fetch(block);
+        }
         return !message.Failed;
     }
 }

@@ -7,7 +7,7 @@ namespace Crux.Machines.Flock.Gossip;
 /// <summary>Composes one payload at a time and seals it for whoever is to get it.</summary>
 internal sealed class Mail(FlockState state)
 {
-    private byte[] Draft => state.Outbox.Draft;
+    private byte[] Draft => state.Outbox.Scratch.Draft;
 
     /// <summary>Starts a payload; the one before it is gone.</summary>
     public WireWriter Write(MessageKind kind)

@@ -108,7 +108,7 @@ internal ref struct RecordSection
                     return false;
             }
         }
-        arrivals = new Arrivals(Block, slots[..count], salts[..count], _life.Incarnation);
+        arrivals = new Arrivals(Block, slots[..count], salts[..count]);
         return true;
     }
 

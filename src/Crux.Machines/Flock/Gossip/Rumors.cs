@@ -110,6 +110,10 @@ internal sealed class Rumors(FlockState state, Mail mail)
         if (state.Now < Due)
             return;
         _lastRound = state.Now;
+        foreach (var news in _news)
+            Prefetch.Lines(news, 4);
+        foreach (var news in _news)
+            Prefetch.Lines(news.Block, 5);
         ChooseTargets();
         _news.Sort(static (one, other) => one.Block!.Id.CompareTo(other.Block!.Id));
         var (next, hops) = (0, GossipCodec.Everywhere);

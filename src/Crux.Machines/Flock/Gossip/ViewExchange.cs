@@ -25,10 +25,12 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     public const int MaxAnswers = 12;
 
     private readonly TokenBucket _answers = new(AnswerBurst, AnswersPerSecond);
-    private readonly List<(BlockId Block, SlotSet Slots)> _toSend = [];
-    private readonly List<(BlockId Block, SlotSet Slots)> _toWant = [];
-    private readonly List<BlockId> _toPrint = [];
-    private readonly List<BlockId> _toMap = [];
+
+    private List<(BlockId Block, SlotSet Slots)> ToSend => state.Outbox.Scratch.ToSend;
+
+    private List<(BlockId Block, SlotSet Slots)> ToWant => state.Outbox.Scratch.ToWant;
+
+    private List<BlockId> ToCompare => state.Outbox.Scratch.ToCompare;
 
     /// <summary>Asks with nothing but hashes of the blocks of one part.</summary>
     /// <returns>The bytes it took.</returns>
@@ -36,6 +38,7 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     {
         var message = Begin(MessageKind.Sync);
         part.Write(ref message);
+        Fetch(part);
         var cursor = default(BlockCursor);
         for (var place = 0; place < state.View.Blocks.Count; place++)
         {
@@ -57,6 +60,7 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
         var message = Begin(MessageKind.Maps);
         message.Byte(1);
         part.Write(ref message);
+        Fetch(part);
         var cursor = default(BlockCursor);
         for (var place = 0; place < state.View.Blocks.Count; place++)
         {
@@ -101,7 +105,8 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     {
         var part = ViewPart.Read(ref reader);
         var cursor = default(BlockCursor);
-        _toMap.Clear();
+        ToCompare.Clear();
+        Fetch(part);
         var (mine, at) = (state.View.Blocks, 0);
         while (!reader.AtEnd && !reader.Failed)
         {
@@ -111,12 +116,12 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
             if (at < mine.Count && mine.IdAt(at) == id)
             {
                 if (BlockMap.HashOf(mine[at]) != hash)
-                    _toMap.Add(id);
+                    ToCompare.Add(id);
                 at++;
             }
             else
             {
-                _toMap.Add(id);
+                ToCompare.Add(id);
             }
         }
         if (reader.Failed)
@@ -130,11 +135,13 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     /// <summary>Answers maps with the records that the other lacks, and asks for those that this node lacks.</summary>
     public bool OnMaps(MemberRecord peer, ref WireReader reader)
     {
-        _toSend.Clear();
-        _toWant.Clear();
-        _toPrint.Clear();
+        ToSend.Clear();
+        ToWant.Clear();
+        ToCompare.Clear();
         var isWhole = reader.Byte() == 1;
         var part = isWhole ? ViewPart.Read(ref reader) : default;
+        if (isWhole)
+            Fetch(part);
         var cursor = default(BlockCursor);
         var (mine, at) = (state.View.Blocks, 0);
         while (!reader.AtEnd && !reader.Failed)
@@ -166,11 +173,11 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     {
         if (ended.Count == 0)
             return;
-        _toSend.Clear();
+        ToSend.Clear();
         foreach (var (id, slots) in ended)
         {
             if (state.View.FindBlock(id) is { } block)
-                _toSend.Add((id, slots.And(block.Held)));
+                ToSend.Add((id, slots.And(block.Held)));
         }
         SendRecords(peer);
     }
@@ -178,8 +185,8 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     /// <summary>Answers fingerprints with the records that look different, and asks for the other's.</summary>
     public bool OnPrints(MemberRecord peer, ref WireReader reader)
     {
-        _toSend.Clear();
-        _toWant.Clear();
+        ToSend.Clear();
+        ToWant.Clear();
         var nonce = reader.UInt32();
         var cursor = default(BlockCursor);
         while (!reader.AtEnd && !reader.Failed)
@@ -199,8 +206,8 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
             }
             if (differ.IsEmpty)
                 continue;
-            _toSend.Add((id, differ));
-            _toWant.Add((id, differ));
+            ToSend.Add((id, differ));
+            ToWant.Add((id, differ));
         }
         if (reader.Failed)
             return false;
@@ -211,13 +218,13 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
 
     public bool OnWant(MemberRecord peer, ref WireReader reader)
     {
-        _toSend.Clear();
+        ToSend.Clear();
         var cursor = default(BlockCursor);
         while (!reader.AtEnd && !reader.Failed)
         {
             var (id, slots) = (cursor.Read(ref reader), BlockMap.ReadSlots(ref reader));
             if (!reader.Failed && state.View.FindBlock(id) is { } block)
-                _toSend.Add((id, slots.And(block.Held)));
+                ToSend.Add((id, slots.And(block.Held)));
         }
         if (reader.Failed)
             return false;
@@ -239,6 +246,12 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
         return ViewPart.BitsFor(total, FrameHeader.MaxPayloadBytes * 3 / 4);
     }
 
+    private void Fetch(ViewPart part)
+    {
+        for (var place = 0; place < state.View.Blocks.Count; place++)
+            Prefetch.Lines(LiveIn(part, place), 4);
+    }
+
     // The block at a place of the view, if it belongs to the part and somebody lives there.
     private ViewBlock? LiveIn(ViewPart part, int place) =>
         state.View.Blocks is var blocks && blocks.LiveAt(place) > 0 && part.Holds(blocks.IdAt(place)) ? blocks[place] : null;
@@ -255,20 +268,20 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     private void MapIfLacking(ViewPart part, int place)
     {
         if (LiveIn(part, place) is { } block)
-            _toMap.Add(block.Id);
+            ToCompare.Add(block.Id);
     }
 
     private void SendIfLacking(ViewPart part, int place)
     {
         if (LiveIn(part, place) is { } block)
-            _toSend.Add((block.Id, block.Live));
+            ToSend.Add((block.Id, block.Live));
     }
 
     private void Compare(in BlockMap theirs, ViewBlock? mine)
     {
         if (mine is null)
         {
-            _toWant.Add((theirs.Block, theirs.Slots));
+            ToWant.Add((theirs.Block, theirs.Slots));
             return;
         }
         if (BlockMap.HashOf(mine) == theirs.Hash)
@@ -278,30 +291,30 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
         var ended = theirs.Slots.And(mine.Held).Without(mine.Live);
         lacking.Add(ended);
         if (!lacking.IsEmpty)
-            _toSend.Add((mine.Id, lacking));
+            ToSend.Add((mine.Id, lacking));
         if (!wanted.IsEmpty)
-            _toWant.Add((mine.Id, wanted));
+            ToWant.Add((mine.Id, wanted));
         // Maps don't tell who is unreachable: after a split that may differ too, while what is lacking takes its time. And of one that is evicted here
         // and not there, because it comes and goes, both may differ for minutes: all others must not wait for that.
         if ((lacking.Without(ended).IsEmpty && wanted.IsEmpty) || mine.ReachableCount < mine.LiveCount)
-            _toPrint.Add(mine.Id);
+            ToCompare.Add(mine.Id);
     }
 
     private void SendRecords(MemberRecord peer)
     {
-        for (int next = 0, sent = 0; next < _toSend.Count && sent < MaxAnswers && _answers.TryTake(state.Now); sent++)
+        for (int next = 0, sent = 0; next < ToSend.Count && sent < MaxAnswers && _answers.TryTake(state.Now); sent++)
         {
             var message = mail.Write(MessageKind.Gossip);
             GossipCodec.WriteHead(ref message, []);
             var cursor = default(BlockCursor);
-            while (next < _toSend.Count && message.Room >= GossipCodec.RoomForRecord)
+            while (next < ToSend.Count && message.Room >= GossipCodec.RoomForRecord)
             {
-                var (id, slots) = _toSend[next];
+                var (id, slots) = ToSend[next];
                 if (state.View.FindBlock(id) is { } block)
                     RecordSection.Write(ref message, ref cursor, block, ref slots, hops: 0);
                 else
                     slots = default;
-                _toSend[next] = (id, slots);
+                ToSend[next] = (id, slots);
                 if (slots.IsEmpty)
                     next++;
             }
@@ -311,11 +324,11 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
 
     private void SendWants(MemberRecord peer)
     {
-        if (_toWant.Count == 0 || !_answers.TryTake(state.Now))
+        if (ToWant.Count == 0 || !_answers.TryTake(state.Now))
             return;
         var message = mail.Write(MessageKind.Want);
         var cursor = default(BlockCursor);
-        foreach (var (id, slots) in _toWant)
+        foreach (var (id, slots) in ToWant)
         {
             if (message.Room < BlockCursor.MaxBytes + BlockMap.MaxBytes)
                 break;
@@ -328,13 +341,13 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     // Both hold the same slots, and something else of one: a byte of each tells of which.
     private void SendPrints(MemberRecord peer)
     {
-        if (_toPrint.Count == 0 || !_answers.TryTake(state.Now))
+        if (ToCompare.Count == 0 || !_answers.TryTake(state.Now))
             return;
         var nonce = (uint)state.Random.NextUInt64();
         var message = mail.Write(MessageKind.Blocks);
         message.UInt32(nonce);
         var cursor = default(BlockCursor);
-        foreach (var id in _toPrint)
+        foreach (var id in ToCompare)
         {
             var block = state.View.FindBlock(id)!;
             if (message.Room < BlockCursor.MaxBytes + BlockMap.MaxBytes + block.LiveCount)
@@ -349,13 +362,13 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
 
     private void SendMaps(MemberRecord peer)
     {
-        for (int next = 0, sent = 0; next < _toMap.Count && sent < MaxAnswers && _answers.TryTake(state.Now); sent++)
+        for (int next = 0, sent = 0; next < ToCompare.Count && sent < MaxAnswers && _answers.TryTake(state.Now); sent++)
         {
             var message = Begin(MessageKind.Maps);
             message.Byte(0);
             var cursor = default(BlockCursor);
-            for (; next < _toMap.Count && message.Room >= BlockCursor.MaxBytes + BlockMap.MaxBytes; next++)
-                BlockMap.Write(ref message, ref cursor, state.View.FindBlock(_toMap[next]), _toMap[next]);
+            for (; next < ToCompare.Count && message.Room >= BlockCursor.MaxBytes + BlockMap.MaxBytes; next++)
+                BlockMap.Write(ref message, ref cursor, state.View.FindBlock(ToCompare[next]), ToCompare[next]);
             mail.Send(peer, message);
         }
     }

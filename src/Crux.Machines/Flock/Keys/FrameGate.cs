@@ -66,6 +66,8 @@ internal sealed class FrameGate : IDisposable
     /// <summary>The keys that come from the flock's secret.</summary>
     public JoinTier Joining { get; }
 
+    public SaltIndex Senders => _senders.Index;
+
     public int SenderCount => _senders.Count;
 
     /// <summary>Boots whose window is forgotten, and of which it is known up to where they used the join key.</summary>

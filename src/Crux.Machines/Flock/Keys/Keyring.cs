@@ -12,7 +12,7 @@ internal sealed class Keyring
     /// <summary>How long this node seals with a generation before it takes that for one of its flock's: who was talked into another, just started and alone, has met the others by then.</summary>
     public static readonly TimeSpan ProvenAfter = TimeSpan.FromSeconds(10);
 
-    private readonly List<(Generation Generation, Instant NeededAt)> _held = [];
+    private readonly List<(Generation Generation, Instant NeededAt)> _held = new(MaxHeld);
     private Instant _sealsSince = Instant.Never;
 
     /// <summary>What this node seals with; null while it is the join tier.</summary>

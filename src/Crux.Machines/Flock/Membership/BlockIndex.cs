@@ -1,5 +1,4 @@
 using System.Collections;
-using System.Runtime.InteropServices;
 
 namespace Crux.Machines.Flock.Membership;
 
@@ -9,15 +8,17 @@ namespace Crux.Machines.Flock.Membership;
 /// </summary>
 internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
 {
-    private readonly List<ViewBlock> _blocks = [];
-    private readonly List<(short Live, short Reachable)> _counts = [];
+    private const int BlockLines = 6;
+
     private readonly Dictionary<BlockId, ViewBlock> _byId = [];
+    private ViewBlock[] _blocks = [];
+    private (short Live, short Reachable)[] _counts = [];
     private ViewBlock? _last;
 
     // The first block where none is missing up to the last: then a block's place follows from its number.
     private BlockId? _unbrokenFrom;
 
-    public int Count => _blocks.Count;
+    public int Count { get; private set; }
 
     public ViewBlock this[int place] => _blocks[place];
 
@@ -25,7 +26,7 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
 
     public int LiveAt(int place) => _counts[place].Live;
 
-    public List<ViewBlock>.Enumerator GetEnumerator() => _blocks.GetEnumerator();
+    public ArraySegment<ViewBlock>.Enumerator GetEnumerator() => new ArraySegment<ViewBlock>(_blocks, 0, Count).GetEnumerator();
 
     IEnumerator<ViewBlock> IEnumerable<ViewBlock>.GetEnumerator() => GetEnumerator();
 
@@ -45,7 +46,7 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
     {
         if (_unbrokenFrom is { } first && TryPlace(first, id, out var place))
             return place;
-        var (low, high) = (0, _blocks.Count);
+        var (low, high) = (0, Count);
         while (low < high)
         {
             var middle = (low + high) >>> 1;
@@ -58,8 +59,13 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
     {
         var place = PlaceOf(block.Id);
         _byId.Add(block.Id, block);
-        _blocks.Insert(place, block);
-        _counts.Insert(place, CountsOf(block));
+        if (Count == _blocks.Length)
+        {
+            Array.Resize(ref _blocks, (2 * Count) + 4);
+            Array.Resize(ref _counts, _blocks.Length);
+        }
+        Move(place, place + 1);
+        (_blocks[place], _counts[place]) = (block, CountsOf(block));
         LookForGaps();
     }
 
@@ -67,8 +73,8 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
     {
         var place = PlaceOf(block.Id);
         _byId.Remove(block.Id);
-        _blocks.RemoveAt(place);
-        _counts.RemoveAt(place);
+        Move(place + 1, place);
+        _blocks[Count] = null!;
         LookForGaps();
     }
 
@@ -79,7 +85,7 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
     public int RankOf(NetAddress address)
     {
         var (rank, place) = (0, PlaceOf(BlockId.Of(address)));
-        foreach (var count in CollectionsMarshal.AsSpan(_counts)[..place])
+        foreach (var count in _counts.AsSpan(0, place))
             rank += count.Reachable;
         return Find(BlockId.Of(address)) is { } block ? rank + block.Reachable.Rank(BlockId.SlotOf(address)) : rank;
     }
@@ -87,7 +93,7 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
     /// <summary>The reachable member before which so many stand; there must be one.</summary>
     public MemberRecord At(int rank)
     {
-        var counts = CollectionsMarshal.AsSpan(_counts);
+        var counts = _counts.AsSpan(0, Count);
         for (var place = 0; place < counts.Length; rank -= counts[place++].Reachable)
         {
             if (rank < counts[place].Reachable)
@@ -96,19 +102,37 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
         throw new InvalidOperationException("The counts of the view's blocks don't add up.");
     }
 
+    /// <summary>Has the processor fetch where a block is looked up.</summary>
+    public void FetchPlace(BlockId id)
+    {
+        if (_unbrokenFrom is { } first && TryPlace(first, id, out var place))
+            Prefetch.Element(_blocks, place);
+    }
+
+    /// <summary>Has it fetch a block, if that is held.</summary>
+    public void Fetch(BlockId id) => Prefetch.Lines(Find(id), BlockLines);
+
+    // All from one place on.
+    private void Move(int from, int to)
+    {
+        Array.Copy(_blocks, from, _blocks, to, Count - from);
+        Array.Copy(_counts, from, _counts, to, Count - from);
+        Count += to - from;
+    }
+
     private static (short, short) CountsOf(ViewBlock block) => ((short)block.LiveCount, (short)block.ReachableCount);
 
     private bool TryPlace(BlockId first, BlockId id, out int place)
     {
         var distance = id.Low - first.Low;
         place = (int)distance;
-        return distance < (ulong)_blocks.Count && id.High == first.High && id.Port == first.Port;
+        return distance < (ulong)Count && id.High == first.High && id.Port == first.Port;
     }
 
     private void LookForGaps()
     {
         (_last, _unbrokenFrom) = (null, null);
-        if (_blocks is [var first, ..] && TryPlace(first.Id, _blocks[^1].Id, out var place) && place == _blocks.Count - 1)
+        if (Count > 0 && _blocks[0] is var first && TryPlace(first.Id, _blocks[Count - 1].Id, out var place) && place == Count - 1)
             _unbrokenFrom = first.Id;
     }
 }

@@ -81,14 +81,13 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
     {
         Outdated.Clear();
         var cursor = default(BlockCursor);
-        Span<byte> slots = stackalloc byte[BlockId.Slots];
-        Span<ulong> salts = stackalloc ulong[BlockId.Slots];
+        var scratch = state.Outbox.Scratch;
         while (!sections.AtEnd)
         {
             var section = RecordSection.Read(ref sections, ref cursor);
             var (block, hops) = (state.View.FindBlock(section.Block), isSpread ? section.Hops : 0);
             // While a flock forms, hundreds of thousands of records come to each node, and nearly all are held already, or new and well.
-            if (!section.TrySift(block, slots, salts, out var arrivals) || arrivals.Count > state.View.Room)
+            if (!section.TrySift(block, scratch.Slots, scratch.Salts, out var arrivals) || arrivals.Count > state.View.Room)
                 Learn(ref section, informant, hops);
             else if (arrivals.Count > 0)
                 Enter(block ??= state.View.BlockFor(section.Block), section.Slots.Without(block.Held), arrivals, hops);

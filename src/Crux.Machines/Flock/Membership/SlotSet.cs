@@ -37,6 +37,7 @@ internal struct SlotSet
             writer.UInt64(this[word]);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly bool Has(int slot) => (this[slot >> 6] >> (slot & 63) & 1) != 0;
 
     public void Add(int slot) => this[slot >> 6] |= 1UL << (slot & 63);
@@ -46,6 +47,7 @@ internal struct SlotSet
     public void Remove(int slot) => this[slot >> 6] &= ~(1UL << (slot & 63));
 
     /// <summary>How many of the set's slots come before this one.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly int Rank(int slot)
     {
         var rank = BitOperations.PopCount(this[slot >> 6] & ((1UL << (slot & 63)) - 1));
@@ -55,6 +57,7 @@ internal struct SlotSet
     }
 
     /// <summary>The first of the set's slots from this one on; -1 after the last.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly int Next(int slot)
     {
         if (slot >= BlockId.Slots)

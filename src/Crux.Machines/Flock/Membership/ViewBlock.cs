@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 
 namespace Crux.Machines.Flock.Membership;
 
@@ -68,23 +70,33 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
         : _evicted.Has(slot) ? RecordStatus.Evicted : RecordStatus.Left;
 
     /// <summary>What a slot that is held holds.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Life LifeAt(int slot) => new(SaltAt(slot), IncarnationAt(slot), StatusAt(slot));
 
-    /// <summary>The salts of these, big-endian, in the order of the slots: what most of a cold start's bytes are.</summary>
-    public void WriteSalts(in SlotSet slots, Span<byte> target)
+    /// <summary>The salts of these, in the order of the slots, as a part of <paramref name="room"/>.</summary>
+    public Span<ulong> SaltsOf(in SlotSet slots, Span<ulong> room)
     {
-        var shared = slots.Without(_known).IsEmpty ? known : null;
+        var (shared, count) = (slots.Without(_known).IsEmpty ? known : null, 0);
         for (var word = 0; word < SlotSet.Words; word++)
         {
-            for (var bits = slots[word]; bits != 0; bits &= bits - 1, target = target[sizeof(ulong)..])
+            for (var bits = slots[word]; bits != 0; bits &= bits - 1)
             {
                 var slot = (word << 6) + BitOperations.TrailingZeroCount(bits);
-                BinaryPrimitives.WriteUInt64BigEndian(target, shared is null ? SaltAt(slot) : shared[slot]);
+                room[count++] = shared is null ? SaltAt(slot) : shared[slot];
             }
         }
+        return room[..count];
     }
 
-    /// <summary>Whether all of these are reachable and in their first life.</summary>
+    /// <summary>The same, big-endian: what most of a cold start's bytes are.</summary>
+    public void WriteSalts(in SlotSet slots, Span<byte> target)
+    {
+        var salts = SaltsOf(slots, MemoryMarshal.Cast<byte, ulong>(target));
+        if (BitConverter.IsLittleEndian)
+            BinaryPrimitives.ReverseEndianness(salts, salts);
+    }
+
+    /// <summary>Whether all of these are reachable and in their first life, as far as a look tells: false too where others of the block are not.</summary>
     public bool AreFresh(in SlotSet slots) => _pastLives is null && _lives?.AreFirst != false && slots.Without(_reachable).IsEmpty;
 
     public bool TryGet(int slot, out MemberRecord record)
@@ -141,8 +153,8 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
     /// <returns>What that adds to the hash.</returns>
     public ulong Enter(in SlotSet slots, in Arrivals arrivals)
     {
-        var (hash, incarnation) = (0UL, arrivals.Incarnation);
-        var shared = incarnation == MemberRecord.FirstLife && _pastLives is null ? known : null;
+        var (hash, incarnation) = (0UL, MemberRecord.FirstLife);
+        var shared = _pastLives is null ? known : null;
         _held.Add(slots);
         _live.Add(slots);
         _reachable.Add(slots);

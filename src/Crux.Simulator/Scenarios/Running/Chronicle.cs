@@ -21,6 +21,8 @@ internal sealed class Chronicle(FlockSimulation world)
     private int _stride = 1;
     private int _glances;
     private bool _wasWhole;
+    private long _version = -1;
+    private (int Running, int Full) _counted;
 
     /// <summary>Since when all views are identical and full; null while they are not.</summary>
     public TimeSpan? FullSince { get; private set; }
@@ -55,6 +57,13 @@ internal sealed class Chronicle(FlockSimulation world)
 
     public void Look()
     {
+        if (_version != world.Version)
+            (_version, _counted) = (world.Version, Count());
+        Plot(new ConvergencePoint(world.Now.TotalSeconds, _counted.Running, _counted.Full));
+    }
+
+    private (int Running, int Full) Count()
+    {
         var (running, full, identical, agreed, fenced) = (0, 0, true, true, true);
         CountViews();
         foreach (var part in world.Rest.Parts())
@@ -74,7 +83,7 @@ internal sealed class Chronicle(FlockSimulation world)
         if (identical != _wasWhole && running > 0)
             Tell(identical ? $"all {running} have the full view" : $"views differ: {full} of {running} see as many as there are");
         _wasWhole = identical && running > 0;
-        Plot(new ConvergencePoint(world.Now.TotalSeconds, running, full));
+        return (running, full);
     }
 
     private void CountViews()

@@ -37,6 +37,7 @@ public sealed class ScenarioRun
     private TimeSpan _lastBoot;
     private TimeSpan _disturbedAt;
     private Invariant _atStake = Invariant.OneView;
+    private (long Version, string? What) _unrest = (-1, null);
     private bool _blamed;
     private bool _disturbed;
     private bool _isCounting;
@@ -176,10 +177,17 @@ public sealed class ScenarioRun
             _isCounting = true;
             _chronicle.Mark();
         }
-        if (_blamed || _world.Now - _disturbedAt < _scenario.RestWithin || _world.Unrest(evenInDoubt: true) is not { } unrest || WasSomebodyDisturbed())
+        if (_blamed || _world.Now - _disturbedAt < _scenario.RestWithin || Unrest() is not { } unrest || WasSomebodyDisturbed())
             return;
         _blamed = true;
         _world.Broken(_atStake, string.Create(CultureInfo.InvariantCulture, $"Nothing happened for {_scenario.RestWithin.TotalSeconds} s, and {unrest}."));
+    }
+
+    private string? Unrest()
+    {
+        if (_unrest.Version != _world.Version)
+            _unrest = (_world.Version, _world.Unrest(evenInDoubt: true));
+        return _unrest.What;
     }
 
     // Whoever stood still for long wakes when no step is done.

@@ -1,0 +1,54 @@
+using System.Runtime.InteropServices;
+
+namespace Crux.Machines.Flock.Detection;
+
+/// <summary>The doubts that this node has, one for an address at most, in the order of their addresses. In a split there are dozens, and every answer has all looked at.</summary>
+internal sealed class Doubts
+{
+    private readonly List<NetAddress> _addresses = [];
+    private readonly List<Doubt> _doubts = [];
+
+    public int Count => _addresses.Count;
+
+    /// <summary>Valid until one is set or removed.</summary>
+    public ReadOnlySpan<Doubt> All => Count == 0 ? [] : CollectionsMarshal.AsSpan(_doubts);
+
+    public bool Has(NetAddress address) => PlaceOf(address) >= 0;
+
+    public Doubt? Find(NetAddress address) => PlaceOf(address) is >= 0 and var place ? _doubts[place] : null;
+
+    /// <summary>Adds one, in place of any other of its address.</summary>
+    public void Set(Doubt doubt)
+    {
+        Remove(doubt.Record.Address);
+        var place = ~PlaceOf(doubt.Record.Address);
+        _addresses.Insert(place, doubt.Record.Address);
+        _doubts.Insert(place, doubt);
+    }
+
+    public void Remove(NetAddress address)
+    {
+        if (PlaceOf(address) is not (>= 0 and var place))
+            return;
+        _addresses.RemoveAt(place);
+        _doubts.RemoveAt(place);
+    }
+
+    public void Clear()
+    {
+        _addresses.Clear();
+        _doubts.Clear();
+    }
+
+    /// <summary>Has the processor fetch them all, and their subjects.</summary>
+    public void Fetch()
+    {
+        foreach (var doubt in All)
+            Prefetch.Lines(doubt, 4);
+        foreach (var doubt in All)
+            Prefetch.Lines(doubt.Subject, 3);
+    }
+
+    // The complement of where it would stand, if it doesn't.
+    private int PlaceOf(NetAddress address) => Count == 0 ? ~0 : CollectionsMarshal.AsSpan(_addresses).BinarySearch(address);
+}

@@ -1,0 +1,67 @@
+using Crux.Machines.Flock.Detection;
+using Crux.Machines.Flock.Election.Fenced;
+using Crux.Machines.Flock.Keys;
+using Crux.Machines.Flock.Membership;
+
+namespace Crux.Machines.Flock;
+
+/// <summary>
+/// The memory that a machine touches in most calls, for an owner of thousands who knows whose turn comes next.
+/// </summary>
+/// <remarks>It changes nothing, and to leave any of it out costs time only (ADR 0044). The machine's owner calls it.</remarks>
+public sealed class Footprint
+{
+    /// <summary>Lines of memory that it takes itself.</summary>
+    public const int Lines = 7;
+
+    private readonly FlockState _state;
+    private readonly Observers _observers;
+    private readonly FencedElection _election;
+    private readonly KeyDesk _keys;
+    private readonly Extent[] _ofEveryCall;
+    private readonly Extent[] _ofEveryStep;
+
+    internal Footprint(FlockState state, Observers observers, FencedElection election, KeyDesk keys, ReadOnlySpan<Extent> ofEveryCall, ReadOnlySpan<Extent> ofEveryStep)
+    {
+        (_state, _observers, _election, _keys) = (state, observers, election, keys);
+        (_ofEveryCall, _ofEveryStep) = (ofEveryCall.ToArray(), ofEveryStep.ToArray());
+    }
+
+    /// <summary>The parts that every call goes through.</summary>
+    public void FetchParts()
+    {
+        Fetch(_ofEveryCall);
+        Prefetch.Lines(_ofEveryStep, 5);
+    }
+
+    /// <summary>What those parts look the sender of a datagram up in; a moment later, when they have come.</summary>
+    public void FetchTables(NetAddress from, ReadOnlySpan<byte> datagram)
+    {
+        if (datagram.Length >= Codec.FrameHeader.SizeBytes)
+            _state.Gate.Senders.FetchPlace(Codec.FrameHeader.Read(datagram).Salt);
+        _state.View.Blocks.FetchPlace(BlockId.Of(from));
+    }
+
+    /// <summary>The parts that a step asks whether anything is due. Only the machine knows when it takes one.</summary>
+    internal void FetchStep()
+    {
+        Fetch(_ofEveryStep);
+        Prefetch.Lines(_observers.BeatTargets, 2);
+        Prefetch.Lines(_state.Gate.Ring.Active, 4);
+        foreach (var subject in _observers.Beating)
+            Prefetch.Lines(subject, 4);
+        if (_state.Claim is { } claim)
+            _state.View.Blocks.Fetch(BlockId.Of(claim.Address));
+        Prefetch.Lines(_election.Memory, 2);
+        Prefetch.Lines(_keys.Notice, 4);
+    }
+
+    private static void Fetch(Extent[] parts)
+    {
+        foreach (var (first, lines) in parts)
+            Prefetch.Lines(first, lines);
+    }
+
+    /// <summary>A part, and in how many lines it lies together with those that were made right after it.</summary>
+    internal readonly record struct Extent(object First, int Lines);
+}

@@ -1,0 +1,29 @@
+using Crux.Machines.Flock.Codec;
+using Crux.Machines.Flock.Membership;
+
+namespace Crux.Machines.Flock;
+
+/// <summary>Memory that a machine needs within one call only. It comes with the outbox, so thousands of machines with one owner need it once.</summary>
+internal sealed class Scratch
+{
+    /// <summary>The payload that is being read.</summary>
+    public byte[] Opened { get; } = new byte[FrameHeader.MaxPayloadBytes];
+
+    /// <summary>The payload that is being written.</summary>
+    public byte[] Draft { get; } = new byte[FrameHeader.MaxPayloadBytes];
+
+    /// <summary>The slots of <see cref="Arrivals"/>.</summary>
+    public byte[] Slots { get; } = new byte[BlockId.Slots];
+
+    /// <summary>Their salts.</summary>
+    public ulong[] Salts { get; } = new ulong[BlockId.Slots];
+
+    /// <summary>What a comparison of views found that the other lacks.</summary>
+    public List<(BlockId Block, SlotSet Slots)> ToSend { get; } = [];
+
+    /// <summary>What it found that this node lacks.</summary>
+    public List<(BlockId Block, SlotSet Slots)> ToWant { get; } = [];
+
+    /// <summary>Blocks that are to be compared more closely.</summary>
+    public List<BlockId> ToCompare { get; } = [];
+}

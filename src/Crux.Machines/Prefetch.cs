@@ -1,0 +1,43 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics.X86;
+
+namespace Crux.Machines;
+
+/// <summary>
+/// Tells the processor which memory will be needed in a moment, so that it waits for many lines at once and not for each after the other.
+/// Of ten thousand simulated machines none is in a cache when its turn comes.
+/// </summary>
+/// <remarks>
+/// A hint and no access: nothing is read, a wrong address is no fault, and no result can hang on it. It does nothing but on x86.
+/// </remarks>
+public static unsafe class Prefetch
+{
+    /// <summary>What the processor fetches at once.</summary>
+    public const int LineBytes = 64;
+
+    // Before the elements of an array stand its type and its length.
+    private const int ArrayHeadBytes = 16;
+
+    /// <summary>So many lines from the beginning of an object on. Beyond its end lies what was made next: mostly the lists of its fields.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void Lines(object? target, int lines)
+    {
+        if (target is not null)
+            From(Unsafe.As<object, nint>(ref target), lines);
+    }
+
+    /// <summary>One element of an array, and the length that is looked at before it.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void Element<T>(T[] array, int index)
+    {
+        Lines(array, 1);
+        From(Unsafe.As<T[], nint>(ref array) + ArrayHeadBytes + ((nint)index * Unsafe.SizeOf<T>()), 1);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static void From(nint address, int lines)
+    {
+        for (var line = 0; Sse.IsSupported && line < lines; line++)
+            Sse.Prefetch0((void*)(address + (line * LineBytes)));
+    }
+}
