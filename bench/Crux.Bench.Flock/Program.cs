@@ -49,11 +49,6 @@ for (var i = 0; i < args.Length; i++)
             return 2;
     }
 }
-using var stopping = new CancellationTokenSource();
-using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
-using var end = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
-var machine = Machine.Describe();
-Console.WriteLine($"Ran on: {machine}");
 var batches = Targets.Batches();
 var all = batches.Values.ToList();
 if (withSweeps)
@@ -64,6 +59,12 @@ if (chosen.Count == 0)
     Console.Error.WriteLine($"Nothing is called '{only}'. --list shows what there is.");
     return 2;
 }
+Crux.Cli.SimulationRuntime.Choose(chosen.Max(batch => batch.Scenario.Nodes), chosen.Sum(batch => batch.Wanted));
+using var stopping = new CancellationTokenSource();
+using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
+using var end = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
+var machine = Machine.Describe();
+Console.WriteLine($"Ran on: {machine}");
 var ledger = new Ledger(Path.Combine(Directory.CreateDirectory(folder).FullName, "flock-runs.jsonl"), CodeIdentity.OfSources);
 if (lists)
 {

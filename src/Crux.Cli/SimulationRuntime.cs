@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Globalization;
 using System.Reflection;
 using System.Runtime;
 using System.Runtime.InteropServices;
@@ -18,20 +19,41 @@ internal static partial class SimulationRuntime
     private const string Self = "/proc/self/exe";
     private const string ServerHeap = "DOTNET_gcServer";
 
-    private static readonly (string Name, string Value)[] _settings = [(ServerHeap, "1"), ("DOTNET_GCDynamicAdaptationMode", "0"), ("DOTNET_TieredPGO", "1")];
-
-    // Whoever sets it, the user or this, has decided; and a host that only uses these commands is not to be replaced by one.
-    private static bool IsUndecided =>
-        !GCSettings.IsServerGC && Environment.GetEnvironmentVariable(ServerHeap) is null && Assembly.GetEntryAssembly() == typeof(SimulationRuntime).Assembly;
+    // More than a cold start of ten thousand allocates, of which most lives on: to collect it finds little.
+    private const long YoungBytesPerNode = 300 << 10;
 
     /// <summary>Begins anew where so many nodes want it. Returns where they don't, and where it can't be done: a simulation is right without it, and slower.</summary>
     public static void Choose(int nodes, int seeds)
     {
-        if ((long)nodes * seeds < LeastNodes || !IsUndecided || !File.Exists(Self))
+        // A host that only uses these commands is not to be replaced by one.
+        if ((long)nodes * seeds < LeastNodes || Assembly.GetEntryAssembly() != typeof(SimulationRuntime).Assembly || !File.Exists(Self))
             return;
+        // Whoever sets it, the user or this, has decided.
+        if (!GCSettings.IsServerGC && Environment.GetEnvironmentVariable(ServerHeap) is null)
+            BeginAnew(nodes);
+        if (GCSettings.IsServerGC)
+            HugePages.Ask();
+    }
+
+    private static IEnumerable<(string Name, string Value)> SettingsFor(int nodes)
+    {
+        var youngBytes = Math.Min(Math.Max(nodes, LeastNodes) * YoungBytesPerNode, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
+        return
+        [
+            (ServerHeap, "1"), ("DOTNET_GCDynamicAdaptationMode", "0"), ("DOTNET_TieredPGO", "1"), ("DOTNET_TC_CallCountingDelayMs", "0"),
+            ("DOTNET_GCgen0size", Hex(youngBytes / Environment.ProcessorCount)),
+            // A list of all nodes would be a large object, and a few dozen of those have the whole heap collected.
+            ("DOTNET_GCLOHThreshold", Hex(2 << 20)),
+        ];
+    }
+
+    private static string Hex(long bytes) => bytes.ToString("x", CultureInfo.InvariantCulture);
+
+    private static void BeginAnew(int nodes)
+    {
         var arguments = File.ReadAllText("/proc/self/cmdline").TrimEnd('\0').Split('\0');
         var environment = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value);
-        foreach (var (name, value) in _settings)
+        foreach (var (name, value) in SettingsFor(nodes))
             environment.TryAdd(name, value);
         _ = Execute(Self, [.. arguments, null], [.. environment.Select(it => $"{it.Key}={it.Value}"), null]);
     }
