@@ -46,6 +46,7 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
     private readonly TokenBucket _strangersLeap = new(StrangersLeap, IncarnationsPerSecond);
 
     private readonly List<Slot> _hearsay = [];
+    private readonly SpotChecks _spotChecks = new(state);
 
     /// <summary>Slots of which the last informant told less than is known here: whoever lived there has ended, or lives again.</summary>
     public List<(BlockId Block, SlotSet Slots)> Outdated { get; } = [];
@@ -162,7 +163,8 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
                 return;
             if (IsWorse(held, met, record) && NeedsGrace(held, met, record))
             {
-                Await(state.View.Find(record.Address)!, record);
+                if (met?.Hearsay is not null || _spotChecks.Picks(record))
+                    Await(state.View.Find(record.Address)!, record);
                 return;
             }
         }
@@ -189,6 +191,8 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
         }
         if (before.Status == RecordStatus.Alive && wasLive && record.Status == RecordStatus.Evicted)
             Relapses.Note(record);
+        if (wasLive)
+            _spotChecks.Note(before.Status, record.Status);
         if (wasLive || record.IsLive)
             ChangedAt = state.Now;
         if (!wasLive && record.IsLive)

@@ -45,4 +45,66 @@ public sealed class CensusTests
         _census.Learn(new MemberRecord(former.Self.Address, 2, RecordStatus.Alive, 77), _flock.Nodes[1].Address, hops: 0);
         Assert.True(_state.View.FindMet(former.Self.Address)?.IsBlobWanted);
     }
+
+    /// <summary>Where halves of ten thousand met again, each member told thousands what the other half said of them.</summary>
+    [Fact]
+    public void Of_thousands_that_are_called_unreachable_a_few_are_asked_and_nobody_is_given_up_unasked()
+    {
+        var members = Admit(4_000, parted: 4_000);
+        var asked = CallUnreachable(members);
+        Assert.InRange(asked.Count, SpotChecks.Askers / 2, SpotChecks.Askers * 2);
+        foreach (var member in members.Where(member => asked.Contains(member.Address)))
+            _census.Learn(member with { Incarnation = 2 }, member.Address, hops: 0);
+        Wait();
+        Assert.Equal(_state.View.LiveCount - 4_000, _state.View.ReachableCount);
+    }
+
+    [Fact]
+    public void Where_those_few_stay_silent_the_others_are_asked_too()
+    {
+        var members = Admit(4_000, parted: 4_000);
+        var asked = CallUnreachable(members);
+        Wait();
+        Assert.Equal(4_000 + asked.Count, _state.View.LiveCount - _state.View.ReachableCount);
+        Assert.Equal(Census.MaxHearsay, CallUnreachable(members).Count);
+    }
+
+    [Fact]
+    public void A_split_that_heals_at_once_is_told_by_those_who_come_back()
+    {
+        var members = Admit(8_000, parted: 0);
+        members[..4_000].ForEach(member => _census.Apply(member with { Status = RecordStatus.Unreachable }, default, spread: false));
+        members[..20].ForEach(member => _census.Learn(member with { Incarnation = 2 }, member.Address, hops: 0));
+        Assert.InRange(CallUnreachable(members[4_000..]).Count, SpotChecks.Askers / 2, SpotChecks.Askers * 2);
+    }
+
+    [Theory]
+    [InlineData(4_000, 4_000, SpotChecks.Always)]
+    [InlineData(500, 500, 500)]
+    [InlineData(4_000, 20, 1_000)]
+    [InlineData(100, 4_000, 100)]
+    public void Of_a_few_in_a_smaller_flock_and_where_one_side_is_small_all_are_asked(int members, int parted, int called) =>
+        Assert.Equal(called, CallUnreachable(Admit(members, parted)[..called]).Count);
+
+    // Returns those that are reachable.
+    private List<MemberRecord> Admit(int count, int parted)
+    {
+        var members = Enumerable.Range(1, count + parted)
+            .Select(i => new MemberRecord(NetAddress.V4(0x0B00_0000 + (uint)i, 1), 1, i <= count ? RecordStatus.Alive : RecordStatus.Unreachable, Mix.One((ulong)i))).ToList();
+        members.ForEach(member => _state.View.Put(member, _state.Now));
+        return members[..count];
+    }
+
+    private HashSet<NetAddress> CallUnreachable(List<MemberRecord> members)
+    {
+        _state.Outbox.Clear();
+        members.ForEach(member => _census.Learn(member with { Status = RecordStatus.Unreachable }, _flock.Nodes[1].Address, hops: 0));
+        return [.. _state.Outbox.Datagrams.ToArray().Select(datagram => datagram.To)];
+    }
+
+    private void Wait()
+    {
+        _state.Now += Census.Grace;
+        _census.Tick();
+    }
 }
