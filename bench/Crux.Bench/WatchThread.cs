@@ -13,11 +13,23 @@ internal static partial class WatchThread
     public static Task<T> RunAsync<T>(Func<T> look) => Task.Factory.StartNew(
         () =>
         {
-            // The thread alone, so that programs started elsewhere don't inherit it. Not root: then it is as it was.
+            // Not root: then it is as it was.
+            var before = GetPriority(OneProcessOrThread, Self);
             _ = SetPriority(OneProcessOrThread, Self, Nice);
-            return look();
+            try
+            {
+                return look();
+            }
+            finally
+            {
+                // Whoever awaits this goes on in this thread. Programs that it starts would inherit the priority, and starve those started before.
+                _ = SetPriority(OneProcessOrThread, Self, before);
+            }
         },
         CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    [LibraryImport("libc", EntryPoint = "getpriority")]
+    private static partial int GetPriority(int which, int who);
 
     [LibraryImport("libc", EntryPoint = "setpriority")]
     private static partial int SetPriority(int which, int who, int value);
