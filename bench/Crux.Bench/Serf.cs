@@ -50,7 +50,7 @@ internal static class Serf
     private static async Task<ContestResult> PlayAsync(AgentKind kind, int loss, CancellationToken cancellationToken)
     {
         var result = await Contest.RunAsync(kind, ReadHosts(), loss, Starts, cancellationToken);
-        Console.WriteLine(Invariant($"    {kind.Name}, {loss} %: {result} ({string.Join(", ", result.Deaths)})"));
+        Console.WriteLine(Invariant($"    {kind.Name}, {loss} %: full view after {All(result.FullViews)} s, {result.BytesPerSecond:0} B/s at rest, kills known after {All(result.Deaths)} s, {result.Lost} lost"));
         return result;
     }
 
