@@ -36,25 +36,36 @@ if (chosen.Length == 0 || args.Any(name => benches.All(bench => bench.Name != na
     return 2;
 }
 using var stopping = new CancellationTokenSource();
-using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context =>
-{
-    context.Cancel = true;
-    stopping.Cancel();
-});
+using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
+using var termination = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
 var machine = Machine.Describe(Programs.Fulcrum.Contains("/whole/", StringComparison.Ordinal) ? "fulcrum with its runtime, compiled as one" : "fulcrum on the machine's runtime");
 Console.WriteLine($"Ran on: {machine}");
 var held = true;
-foreach (var bench in chosen)
+try
 {
-    Console.WriteLine($"\n{bench.Name}: {bench.Story}");
-    var rows = await bench.RunAsync(stopping.Token);
-    foreach (var row in rows)
-        Console.WriteLine($"  {(row.Held ? ' ' : '!')} {row.What}: {row.Result}{(row.Goal.Length > 0 ? $" (promised {row.Goal})" : "")}");
-    if (bench.NotKept is { } reason)
-        Console.WriteLine($"  {reason}");
-    else
-        Results.Write(bench.Name, bench.Story, machine, rows);
-    held &= rows.All(row => row.Held);
+    foreach (var bench in chosen)
+    {
+        Console.WriteLine($"\n{bench.Name}: {bench.Story}");
+        var rows = await bench.RunAsync(stopping.Token);
+        foreach (var row in rows)
+            Console.WriteLine($"  {(row.Held ? ' ' : '!')} {row.What}: {row.Result}{(row.Goal.Length > 0 ? $" (promised {row.Goal})" : "")}");
+        if (bench.NotKept is { } reason)
+            Console.WriteLine($"  {reason}");
+        else
+            Results.Write(bench.Name, bench.Story, machine, rows);
+        held &= rows.All(row => row.Held);
+    }
+}
+catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+{
+    Console.Error.WriteLine("Given up: nothing is kept of the bench that was under way.");
+    return 1;
 }
 Console.WriteLine(held ? "\nEvery promise held." : "\nNot every promise held.");
 return held ? 0 : 1;
+
+void Stop(PosixSignalContext context)
+{
+    context.Cancel = true;
+    stopping.Cancel();
+}
