@@ -38,25 +38,13 @@ internal static class Contest
         {
             var began = Stopwatch.GetTimestamp();
             await StartAsync(kind, lab, start, agents, cancellationToken);
-            var result = await MeasureAsync(agents, Stopwatch.GetElapsedTime(began), onlyStart, cancellationToken);
-            if (result.Lost > 0 || result.FullView == TimeSpan.MaxValue)
-                KeepLogs(kind, agents);
-            return result;
+            return await MeasureAsync(agents, Stopwatch.GetElapsedTime(began), onlyStart, cancellationToken);
         }
         finally
         {
             foreach (var agent in agents)
                 agent.Dispose();
         }
-    }
-
-    // The lab's folder goes with the lab, and such a start may not come again for hours.
-    private static void KeepLogs(AgentKind kind, List<Agent> agents)
-    {
-        var kept = Directory.CreateTempSubdirectory("crux-contest-").FullName;
-        foreach (var log in agents.SelectMany(agent => new[] { agent.Process.OutPath, agent.Process.ErrorPath }).Where(File.Exists))
-            File.Copy(log, Path.Combine(kept, Path.GetFileName(log)));
-        Console.WriteLine($"    {kind.Name} lost running members, or never had the full view: the logs are in {kept}");
     }
 
     /// <summary>Starts them all, paced: sixty programs that compile themselves at once on two cores measure the compiler.</summary>
