@@ -27,7 +27,11 @@ internal static class Contest
         return last with { FullViews = [.. before.SelectMany(it => it.FullViews), .. last.FullViews], Lost = before.Sum(it => it.Lost) + last.Lost };
     }
 
-    private static async Task<ContestResult> RunOnceAsync(AgentKind kind, int hosts, int lossPercent, bool onlyStart, CancellationToken cancellationToken)
+    private static Task<ContestResult> RunOnceAsync(AgentKind kind, int hosts, int lossPercent, bool onlyStart, CancellationToken cancellationToken) =>
+        WithAgentsAsync(kind, hosts, lossPercent, (agents, listening) => MeasureAsync(agents, listening, onlyStart, cancellationToken), cancellationToken);
+
+    /// <summary>Starts them on fresh hosts, hands them to <paramref name="measure"/> with the time that it took to open all ports, and ends them.</summary>
+    public static async Task<T> WithAgentsAsync<T>(AgentKind kind, int hosts, int lossPercent, Func<List<Agent>, TimeSpan, Task<T>> measure, CancellationToken cancellationToken)
     {
         await using var lab = await NetLab.CreateAsync(hosts, cancellationToken);
         var start = await kind.PrepareAsync(lab, cancellationToken);
@@ -38,7 +42,7 @@ internal static class Contest
         {
             var began = Stopwatch.GetTimestamp();
             await StartAsync(kind, lab, start, agents, cancellationToken);
-            return await MeasureAsync(agents, Stopwatch.GetElapsedTime(began), onlyStart, cancellationToken);
+            return await measure(agents, Stopwatch.GetElapsedTime(began));
         }
         finally
         {
@@ -74,20 +78,22 @@ internal static class Contest
         var full = await WhenAsync(agents, ViewLimit, () => agents.TrueForAll(agent => agent.View.Count == agents.Count), cancellationToken);
         if (onlyStart)
             return new(listening, [full], double.NaN, double.NaN, double.NaN, [TimeSpan.MaxValue], Lost(agents, []));
-        var rest = await RestAsync(agents, cancellationToken);
+        await WaitAsync(agents, Settling, cancellationToken);
+        var rest = await UseAsync(agents, () => WaitAsync(agents, Rest, cancellationToken));
         var (deaths, killed) = await KillAsync(agents, cancellationToken);
         return new(listening, [full], rest.Bytes, rest.Packets, rest.Cpu, deaths, Lost(agents, killed));
     }
 
-    private static int Lost(List<Agent> agents, HashSet<string> killed) =>
+    /// <summary>Times that one who runs said of another who runs that it is gone.</summary>
+    public static int Lost(List<Agent> agents, HashSet<string> killed) =>
         agents.Where(agent => !killed.Contains(agent.Address)).Sum(agent => agent.Gone.Count(address => !killed.Contains(address)));
 
-    private static async Task<(double Bytes, double Packets, double Cpu)> RestAsync(List<Agent> agents, CancellationToken cancellationToken)
+    /// <summary>What each sends in a second, and the part of a core that it uses, during <paramref name="meanwhile"/>.</summary>
+    public static async Task<(double Bytes, double Packets, double Cpu)> UseAsync(List<Agent> agents, Func<Task> meanwhile)
     {
-        await WaitAsync(agents, Settling, cancellationToken);
         var before = agents.Select(agent => (agent.Sent.Bytes, agent.Sent.Packets, agent.CpuTicks)).ToList();
         var began = Stopwatch.GetTimestamp();
-        await WaitAsync(agents, Rest, cancellationToken);
+        await meanwhile();
         var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds * agents.Count;
         var after = agents.Select(agent => (agent.Sent.Bytes, agent.Sent.Packets, agent.CpuTicks)).ToList();
         return (
@@ -111,14 +117,15 @@ internal static class Contest
         return (deaths, killed);
     }
 
-    private static async Task WaitAsync(List<Agent> agents, TimeSpan span, CancellationToken cancellationToken)
+    /// <summary>Looks at all logs for so long.</summary>
+    public static async Task WaitAsync(List<Agent> agents, TimeSpan span, CancellationToken cancellationToken)
     {
         var began = Stopwatch.GetTimestamp();
         await WhenAsync(agents, 2 * span, () => Stopwatch.GetElapsedTime(began) >= span, cancellationToken);
     }
 
     /// <summary>Looks at all logs until <paramref name="holds"/>; returns how long that took, or the limit where it never did.</summary>
-    private static Task<TimeSpan> WhenAsync(List<Agent> agents, TimeSpan limit, Func<bool> holds, CancellationToken cancellationToken) => WatchThread.RunAsync(() =>
+    public static Task<TimeSpan> WhenAsync(List<Agent> agents, TimeSpan limit, Func<bool> holds, CancellationToken cancellationToken) => WatchThread.RunAsync(() =>
     {
         var began = Stopwatch.GetTimestamp();
         do

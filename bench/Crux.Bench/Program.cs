@@ -27,6 +27,7 @@ Bench[] benches =
     Channel.Bench,
     Anchors.Bench,
     Serf.Bench,
+    Starved.Bench,
     EtcdContest.Bench,
 ];
 var chosen = args.Length == 0 ? benches : [.. benches.Where(bench => args.Contains(bench.Name))];
