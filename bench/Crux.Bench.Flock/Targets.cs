@@ -44,6 +44,8 @@ internal static class Targets
         Of("two flocks cross-wired: views that change, 2 x 50", "cross-wired", 100, Counts.Worst, 0, "", run => run.ViewChanges),
         Of("two sealed flocks cross-wired: views that change, 2 x 50", "cross-wired-sealed", 10_000, Counts.Worst, 0, "", run => run.ViewChanges),
         Of("two sealed flocks cross-wired: all are alarmed, 2 x 50", "cross-wired-sealed", 10_000, Counts.Worst, 5, "s", run => Awaited(run, "alarmed")),
+        Of("all take 100 datagrams/s at most, 20 % loss: healthy nodes evicted, 60 nodes", "starved-all", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
+        Of("a tenth take 100 datagrams/s at most, 20 % loss: healthy nodes evicted, 60 nodes", "starved-few", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
         Of("garbage at 50,000/s at one node: views that change, 50 nodes", "garbage-flood", 5, Counts.Worst, 0, "", run => run.ViewChanges),
     ];
 

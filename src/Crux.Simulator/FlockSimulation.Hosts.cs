@@ -202,6 +202,9 @@ public sealed partial class FlockSimulation
         Links.Touch();
     }
 
+    /// <summary>What a node needs for each datagram from now on, on top of <see cref="NetworkConditions.Processing"/>. It counts as well: to evict it is an error.</summary>
+    public void Starve(int node, TimeSpan processing) => _nodes[node].Starvation = processing;
+
     /// <summary>How fast a node's clock runs from now on, in parts per million above true time.</summary>
     public void SetClockRate(int node, int ppm)
     {

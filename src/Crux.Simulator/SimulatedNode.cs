@@ -127,6 +127,12 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
     /// <summary>Until when its process is at work on a datagram.</summary>
     public long BusyUntil { get; set; }
 
+    /// <summary>Since when its process has been taking datagrams without coming to their end.</summary>
+    public long BusySince { get; set; }
+
+    /// <summary>What it needs for each datagram on top of what all do.</summary>
+    public TimeSpan Starvation { get; set; }
+
     public bool IsServing { get; set; }
 
     public Queue<(int From, int Payload)> Backlog { get; }

@@ -121,7 +121,7 @@ public sealed partial class FlockMachine : IDisposable
             _state, observers, _election.Fenced, _keys,
             ofEveryCall:
             [
-                new(_state, 10), new(_state.Gate, 12), new(_state.Gate.Cookies, 12), new(_state.BlobsWanted, 1), new(mail, 10), new(_rumors, 9), new(_census, 5), new(detection, 3),
+                new(_state, 11), new(_state.Gate, 12), new(_state.Gate.Cookies, 12), new(_state.BlobsWanted, 1), new(mail, 10), new(_rumors, 9), new(_census, 5), new(detection, 3),
                 new(_detector, 5), new(_settlement, 3), new(exchange, 5), new(_clones, 2), new(_reception, 4), new(_state.Random, 1), new(_state.Me, 3),
             ],
             ofEveryStep:
@@ -183,11 +183,12 @@ public sealed partial class FlockMachine : IDisposable
     public bool Holds(NetAddress address) => _state.View.IsLive(address);
 
     /// <summary>Takes a datagram. Whatever its bytes are, it never throws.</summary>
-    public void Receive(Instant now, NetAddress from, ReadOnlySpan<byte> datagram, FlockOutbox outbox)
+    /// <remarks><paramref name="behind"/> is for how long the owner has been taking datagrams without coming to their end.</remarks>
+    public void Receive(Instant now, NetAddress from, ReadOnlySpan<byte> datagram, FlockOutbox outbox, TimeSpan behind = default)
     {
         if (_hasLeft || _state.AsideFor is not null)
             return;
-        Enter(now, outbox);
+        Enter(now, outbox, behind);
         var before = (_state.View.Version, _state.BlobsLearnt, _state.Claim);
         if (_reception.TryTake(from, datagram, out var reason))
         {
@@ -262,7 +263,7 @@ public sealed partial class FlockMachine : IDisposable
         _state.Gate.Dispose();
     }
 
-    private void Enter(Instant now, FlockOutbox outbox)
+    private void Enter(Instant now, FlockOutbox outbox, TimeSpan behind = default)
     {
         (_state.Now, _state.Outbox) = (now, outbox);
         // Between being made and being started a daemon reads files and opens sockets: nobody has heard of this node yet, so nothing was missed.
@@ -279,7 +280,9 @@ public sealed partial class FlockMachine : IDisposable
         var window = _state.Options.SilenceWindow;
         if (late > window)
             _leadership.Resign();
-        if (late > _state.Options.BeatPeriod / 2)
+        if (_state.Pace.Note(now, late > behind ? late : behind))
+            _state.Raise(new SelfLagging());
+        if (late > _state.Options.BeatPeriod / 2 || behind > window)
             _state.LateUntil = now + window;
         if (late <= window - _state.Options.BeatPeriod)
             return;

@@ -1,3 +1,4 @@
+using Crux.Machines.Flock.Detection;
 using Crux.Machines.Flock.Durable;
 using Crux.Machines.Flock.Election;
 using Crux.Machines.Flock.Events;
@@ -19,6 +20,7 @@ internal sealed class FlockState
         if (options.FindProblem() is { } problem)
             throw new ArgumentException(problem, nameof(options));
         (Self, Flock, Options, Signer) = (self, credentials.Name, options, signer);
+        Pace = new Pace(options);
         (Bloc, OperatorKey) = (credentials.Bloc.Name, credentials.OperatorPublicKey);
         (Memory, Durable) = (memory ?? new FlockMemory(), new DurableWrites(this));
         (Checks, Ciphers, Credentials) = (new SignatureChecks(signer, Counters), ciphers, credentials);
@@ -52,6 +54,8 @@ internal sealed class FlockState
     public ulong SealTag => TagOf(Uuid);
 
     public FlockOptions Options { get; }
+
+    public Pace Pace { get; }
 
     public SeededRandom Random { get; }
 

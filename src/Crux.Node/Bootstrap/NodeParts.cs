@@ -346,7 +346,7 @@ internal sealed class NodeParts : IAsyncDisposable
                     await RelearnOperatorsAsync();
                     await Trust.EnterAsync(birth.Uuid, _stopping.Token);
                 }
-                if (one is NameTaken or AttributesHeldBack or CloneSeen or PutAside or PartitionSeen or SelfStalled or SelfEvicted or ForeignFlock or FlockSealed)
+                if (one is NameTaken or AttributesHeldBack or CloneSeen or PutAside or PartitionSeen or SelfStalled or SelfLagging or SelfEvicted or ForeignFlock or FlockSealed)
                     Events.Publish("alarm", one.Text);
             }
         }

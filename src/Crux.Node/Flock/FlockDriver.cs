@@ -20,6 +20,9 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
     /// <summary>The most datagrams taken before the machine's deadline is looked at again.</summary>
     public const int MaxDatagramsInARow = 256;
 
+    // A starved process needs seconds for a whole row, and its beats must not wait for that.
+    private static readonly TimeSpan LongestRow = TimeSpan.FromMilliseconds(50);
+
     private static readonly TimeSpan VotersPeriod = TimeSpan.FromSeconds(1);
 
     // Longer than any datagram of ours, so that an oversized one is seen as such and not as one that was cut to measure.
@@ -48,6 +51,7 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
     // What the machine had when it was last shown: the voters may change without it.
     private GroupSnapshot _published;
     private Instant _votersDue;
+    private Instant? _busySince;
     private (uint Incarnation, ulong Salt) _evictedLife;
     private volatile string? _whyEvicted;
 
@@ -231,12 +235,20 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
 
     private bool Receive(byte[] buffer)
     {
+        var until = _clock.Now() + LongestRow;
         for (var i = 0; i < MaxDatagramsInARow; i++)
         {
             if (!_confab.TryReceive(buffer, out var from, out var length))
+            {
+                _busySince = null;
                 return true;
-            _machine.Receive(_clock.Now(), from, buffer.AsSpan(0, length), _outbox);
+            }
+            var now = _clock.Now();
+            _busySince ??= now;
+            _machine.Receive(now, from, buffer.AsSpan(0, length), _outbox, behind: now - _busySince.Value);
             Flush();
+            if (now >= until)
+                break;
         }
         return false;
     }

@@ -126,7 +126,7 @@ internal sealed partial class Shard
 
     private void Arrive(SimulatedNode node, int from, int payload)
     {
-        var waits = node.IsPaused || (_world.Network.Processing > TimeSpan.Zero && node.IsOn && (node.BusyUntil > Now || node.Backlog.Count > 0));
+        var waits = node.IsPaused || (node.IsOn && (node.BusyUntil > Now || node.Backlog.Count > 0));
         if (waits && node.Backlog.Count < SimulatedNode.MaxBacklog)
         {
             node.Backlog.Enqueue((from, payload));
@@ -134,9 +134,14 @@ internal sealed partial class Shard
             return;
         }
         if (node.IsOn && !waits)
+        {
+            node.BusySince = Now;
             Receive(node, from, payload);
+        }
         else
+        {
             Lost++;
+        }
         Payloads.Release(payload);
         if (node.IsRunning && !waits)
             TickWhileDue(node);
@@ -163,7 +168,7 @@ internal sealed partial class Shard
 
     private void Resume(SimulatedNode node)
     {
-        node.DisturbedAt = Now;
+        node.DisturbedAt = node.BusySince = Now;
         node.IsPaused = false;
         _world.Links.Touch();
         // A deadline that came while it was halted went by unheard.
@@ -190,8 +195,8 @@ internal sealed partial class Shard
         TraceFrame(node, bytes);
         var machine = node.Machine!;
         var before = machine.Counters.Accepted;
-        machine.Receive(node.ClockAt(Now), from < 0 ? Stranger : _world.Plugs[from].Address, bytes, _outbox);
-        node.BusyUntil = Now + _world.Network.Processing.Ticks;
+        machine.Receive(node.ClockAt(Now), from < 0 ? Stranger : _world.Plugs[from].Address, bytes, _outbox, new TimeSpan(Now - node.BusySince));
+        node.BusyUntil = Now + _world.Network.Processing.Ticks + node.Starvation.Ticks;
         if (machine.Counters.Accepted != before)
         {
             Payloads.Accept(payload, node.Index, node.Boots);

@@ -32,6 +32,9 @@ public sealed record Step(StepKind Kind, int Line)
     /// <summary>Clock rates are spread evenly over this many parts per million, both ways.</summary>
     public int Ppm { get; init; }
 
+    /// <summary>What a starved node needs for each datagram.</summary>
+    public TimeSpan Processing { get; init; }
+
     /// <summary>Datagrams a second of a flood.</summary>
     public double PerSecond { get; init; }
 

@@ -39,6 +39,9 @@ public enum StepKind
     /// <summary>Changes the rate of clocks.</summary>
     ClockRate,
 
+    /// <summary>Nodes need longer for each datagram.</summary>
+    Starve,
+
     /// <summary>Changes the network.</summary>
     Network,
 

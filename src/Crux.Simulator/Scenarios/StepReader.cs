@@ -47,6 +47,11 @@ internal static class StepReader
         StepKind.Loss => ReadLoss(section, step),
         StepKind.FlipFlop => step with { Period = section.Span("period", TimeSpan.FromSeconds(20), Tick, Day), For = section.OptionalSpan("for", Tick, Day) },
         StepKind.ClockRate => step with { Ppm = section.Whole("ppm", 500, 0, 10_000) },
+        StepKind.Starve => step with
+        {
+            Processing = section.Span("processing", TimeSpan.FromMilliseconds(10), TimeSpan.Zero, TimeSpan.FromSeconds(1)),
+            For = section.OptionalSpan("for", Tick, Day),
+        },
         StepKind.Network => step with { Network = NetworkReader.Read(section.Object("network"), network) },
         StepKind.ReuseAddress or StepKind.Move => step with { Over = section.Span("over", TimeSpan.Zero, TimeSpan.Zero, Day) },
         StepKind.Flood => step with

@@ -135,6 +135,17 @@ public sealed class FlockDriverTests
     }
 
     [Fact]
+    public async Task A_node_that_never_comes_to_the_end_of_its_datagrams_says_so()
+    {
+        var logs = new CollectedLogs();
+        await using var node = new TestNode("behind", new EndlessConfab(), logs);
+        var news = node.Driver.WatchEventsAsync(Stop);
+        node.Driver.Start();
+        await FirstAsync<SelfLagging>(news);
+        Assert.Contains(logs.Lines, line => line.StartsWith("Warning 1110", StringComparison.Ordinal) && line.Contains("can't keep up", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Garbage_is_counted_and_harms_nobody()
     {
         await using var flock = TestFlock.OnLoopback(6, 2);

@@ -1,4 +1,6 @@
 using Crux.Machines;
+using Crux.Simulator.Scenarios;
+using Crux.Simulator.Scenarios.Running;
 
 namespace Crux.Simulator.Tests.Flock;
 
@@ -40,5 +42,25 @@ public sealed class StarvationTests
 
         TestContext.Current.TestOutputHelper?.WriteLine($"{story}; verifications of one node {most}; datagrams {sent}");
         Assert.InRange(most, 0, MaxVerifications);
+    }
+
+    /// <summary>Whoever fell behind missed beats, asked for those too, and fell further behind, until none reached more than a few.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_flock_of_slow_nodes_loses_the_dead_one_and_no_other(ulong seed) => AssertHolds("starved-all", seed);
+
+    /// <summary>Its observers filled its socket with probes, found it deaf, and did so again each time that it came back.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(5)]
+    [InlineData(7)]
+    public void A_slow_node_is_not_tried_to_death_by_quick_ones(ulong seed) => AssertHolds("starved-few", seed);
+
+    private static void AssertHolds(string name, ulong seed)
+    {
+        var result = new ScenarioRun(ScenarioLibrary.Read(name), seed).Run(TestContext.Current.CancellationToken);
+        Assert.Empty(result.Violations);
+        Assert.Empty(result.Failures);
     }
 }

@@ -58,6 +58,9 @@ internal sealed class DetectionParts
         {
             case MessageKind.Probe:
                 _questions.OnProbe(sender, ref reader);
+                // The doubt that it should answer may lie seconds behind these probes, or have found no room.
+                if (_state.Pace.IsBehind)
+                    _pulse.Answer();
                 return !reader.Failed;
             case MessageKind.Doubt:
                 var doubt = Questions.ReadDoubt(ref reader);

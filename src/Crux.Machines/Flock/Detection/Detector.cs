@@ -33,10 +33,11 @@ internal sealed class Detector
     private readonly Predicate<NetAddress> _isInDoubt;
     private readonly Predicate<Doubt> _isOver;
     private readonly DroppedAlarms _dropped;
-    private Instant _hearingDue;
+    private readonly Laggards _laggards;
 
     public Detector(FlockState state, Questions questions, AlarmBook alarms, Observers observers, LossMeter loss, Ears ears, Hearing hearing, HearingTest test, Pulse pulse, Inquest inquest, Survey survey, Jury jury)
     {
+        _laggards = new Laggards(state);
         (_past, _dropped, _isInDoubt, _isOver) = (new Recurrences(state), new DroppedAlarms(state, alarms), _doubts.Has, doubt => !_doubts.Has(doubt.Record.Address));
         (_state, _questions, _alarms, _observers, _loss, _ears, _hearing, _test, _pulse, _inquest, _survey, _jury) = (state, questions, alarms, observers, loss, ears, hearing, test, pulse, inquest, survey, jury);
     }
@@ -51,7 +52,7 @@ internal sealed class Detector
     public bool IsAsking => _doubts.Count > 0;
 
     // Most doubts are over by then; and there is time left to find out about the other observers.
-    private TimeSpan AskAroundAfter => _state.Options.ProbeTime / 4;
+    private TimeSpan AskAroundAfter => _state.Pace.ProbeTime / 4;
 
     public Instant Due
     {
@@ -89,14 +90,7 @@ internal sealed class Detector
         _doubts.Fetch();
         _pulse.Tick();
         _test.Tick();
-        // What is counted are seconds of beats: there is no need to look after each datagram.
-        if (_state.Now >= _hearingDue)
-        {
-            _hearingDue = _state.Now + (_state.Options.BeatPeriod / 8);
-            _hearing.Look();
-            if (_hearing.IsPoor)
-                _state.HearsPoorlyUntil = _state.Now + _state.Options.BeatPeriod;
-        }
+        _hearing.Tick();
         if (_state.Judges)
             LookForSilence();
         foreach (var silent in _inquest.Tick())
@@ -117,6 +111,8 @@ internal sealed class Detector
         // One bit more than the number has: 0 is for none yet.
         from.BeatHeard = 0x1_0000u | number;
         _hearing.Heard(from);
+        if (hearing is Hearing.Lags or Hearing.JudgesNobody)
+            _laggards.Add(from.Address);
         if (hearing == Hearing.JudgesNobody && _observers.IsSmall)
             _observers.Abstainers.Add(from.Address);
         if (!Hearing.SaysPoor(hearing) || !_state.Judges || from.Rank >= Observers.BeatObservers || _state.Now < from.TrustedUntil)
@@ -193,7 +189,7 @@ internal sealed class Detector
             if (speaks)
                 _state.Counters.Alarms++;
             doubt.Alarm = speaks ? alarm.Signed(_state.Signer) : alarm;
-            (doubt.AlarmedAt, doubt.Tellings, doubt.NextProbe) = (_state.Now, 0, _state.Now + _state.Options.ProbePeriod);
+            (doubt.AlarmedAt, doubt.Tellings, doubt.NextProbe) = (_state.Now, 0, _state.Now + _state.Pace.ProbePeriod);
         }
         _alarms.AddOwn(doubt.Alarm, since + _jury.CutTime);
         // Each time all that watch the subject ask it, and for a moment no view is settled.
@@ -270,7 +266,7 @@ internal sealed class Detector
             var isVain = doubt.IsVain(_state.Now);
             EstrangedCount += isVain ? 1 : 0;
             DoubtCount += !isVain && doubt is { SharedAt: not null, IsTrial: false } ? 1 : 0;
-            if (!doubt.IsCurrent || (!doubt.IsTrial && doubt.IsHeard))
+            if (!doubt.IsCurrent || (doubt.IsHeard && (!doubt.IsTrial || _laggards.Has(doubt.Subject.Address))))
                 End(doubt);
             else if (doubt.IsOldFinding(_state.Now))
                 TryAnew(doubt);
@@ -299,7 +295,7 @@ internal sealed class Detector
             TellAgain(doubt);
         if (!doubt.IsAsked || _inquest.IsOpen)
             return;
-        if (doubt.IsSilent(_state.Now, _ears, _state.Options) || doubt.Trial?.IsDeaf() == true)
+        if (doubt.IsSilent(_state.Now, _ears, _state.Pace) || doubt.Trial?.IsDeaf() == true)
             RaiseAlarm(doubt);
         else if (doubt.Trial is { } trial)
             EndIfDecided(doubt, trial);
@@ -311,7 +307,7 @@ internal sealed class Detector
     // as long as its own ears may be the cause.
     private bool MayShare(Doubt doubt) =>
         _state.View.ReachableCount == 2
-        || (doubt.Sent > _loss.ProbesAlone && (!IsDeafSince(doubt.StartedAt) || _state.Now - doubt.StartedAt >= _state.Options.ProbeTime));
+        || (doubt.Sent > _loss.ProbesAlone && (!IsDeafSince(doubt.StartedAt) || _state.Now - doubt.StartedAt >= _state.Pace.ProbeTime));
 
     private bool IsDeafSince(Instant at) => _state.HeardAt <= at;
 
@@ -326,7 +322,7 @@ internal sealed class Detector
         if (!doubt.IsAsked && doubt.Sent > 0 && doubt.Alarm is null && IsDeafSince(doubt.StartedAt))
             _ears.Test(_isInDoubt);
         doubt.Sent++;
-        doubt.NextProbe = _state.Now + (doubt.Alarm is null ? _state.Options.ProbePeriod : _state.Options.BeatPeriod / 4);
+        doubt.NextProbe = _state.Now + (doubt.Alarm is null ? _state.Pace.ProbePeriod : _state.Options.BeatPeriod / 4);
     }
 
     private void EndIfDecided(Doubt doubt, Trial trial)
@@ -353,7 +349,7 @@ internal sealed class Detector
     private void AskAround(Doubt doubt)
     {
         // A node that is deaf for the moment would find everybody silent.
-        if (doubt.HasAskedAround || (_ears.IsDeaf && _state.Now - doubt.AskedSince < _state.Options.ProbeTime))
+        if (doubt.HasAskedAround || (_ears.IsDeaf && _state.Now - doubt.AskedSince < _state.Pace.ProbeTime))
             return;
         doubt.HasAskedAround = true;
         if (_state.View.LiveCount >= _state.Options.PartitionMinMembers)

@@ -86,10 +86,10 @@ internal sealed class Doubt(Slot subject, Instant now)
     }
 
     /// <summary>It was asked for long enough, while this node could hear; or for so long that its own ears can't have been the cause.</summary>
-    public bool IsSilent(Instant at, Ears ears, FlockOptions options)
+    public bool IsSilent(Instant at, Ears ears, Pace pace)
     {
         var since = Trial?.AnsweredAt is { } answered ? Instant.Max(answered, AskedSince!.Value) : AskedSince!.Value;
         var heard = ears.Heard - Math.Max(_earsFrom, Trial?.EarsAt ?? 0);
-        return at - since >= options.MaxProbeTime || (at - since >= options.ProbeTime && heard >= ears.Needed);
+        return at - since >= pace.MaxProbeTime || (at - since >= pace.ProbeTime && heard >= ears.Needed);
     }
 }

@@ -36,7 +36,7 @@ internal sealed class Ears(FlockState state, Questions questions, LossMeter loss
     private uint _next;
     private long _turn;
 
-    /// <summary>Turns in which somebody answered, all told.</summary>
+    /// <summary>Turns in which somebody answered, all told; a stretched one counts for as many as it is long.</summary>
     public long Heard { get; private set; }
 
     /// <summary>Probes to one member in each turn: as many as long as anybody asks, so that all times weigh alike.</summary>
@@ -46,19 +46,19 @@ internal sealed class Ears(FlockState state, Questions questions, LossMeter loss
     public TimeSpan TimePerProbe => state.Options.AskPeriod / ProbesAtOnce;
 
     /// <summary>Many were asked, and nobody was heard: what is lost is lost on the way to this node.</summary>
-    public bool IsDeaf => Due != Instant.Never && state.Now - Instant.Max(_openedAt, state.HeardAt) >= state.Options.AskPeriod * DeafAfterTurns;
+    public bool IsDeaf => Due != Instant.Never && state.Now - Instant.Max(_openedAt, state.HeardAt) >= state.Pace.AskPeriod * DeafAfterTurns;
 
     /// <summary>The next turn; never, while nobody asks.</summary>
     public Instant Due { get; private set; } = Instant.Never;
 
     /// <summary>Turns that must be heard: nearly all of the shortest asking.</summary>
-    public long Needed => (long)(NeededPart * (state.Options.ProbeTime / state.Options.AskPeriod));
+    public long Needed => (long)(NeededPart * (state.Pace.ProbeTime / state.Options.AskPeriod));
 
     /// <summary>Has the next turn come soon, if nobody has asked until now.</summary>
     public void Open()
     {
         if (Due == Instant.Never)
-            (Due, ProbesAtOnce, _openedAt) = (state.Now + (state.Options.AskPeriod / 4), loss.ProbesAtOnce, state.Now);
+            (Due, ProbesAtOnce, _openedAt) = (state.Now + (state.Pace.AskPeriod / 4), loss.ProbesAtOnce, state.Now);
     }
 
     public void Close()
@@ -83,9 +83,9 @@ internal sealed class Ears(FlockState state, Questions questions, LossMeter loss
     {
         // At no fixed beat: loss that comes and goes in step with it would else be taken for silence, or hearing. Counted from when this
         // turn was due, for a busy machine is always late; but what was missed is not made up for at one moment.
-        Due = Instant.Max(Due, state.Now - (state.Options.AskPeriod / 2)) + (state.Options.AskPeriod * 0.8) + state.Random.Next(state.Options.AskPeriod * 0.4);
+        Due = Instant.Max(Due, state.Now - (state.Pace.AskPeriod / 2)) + (state.Pace.AskPeriod * 0.8) + state.Random.Next(state.Pace.AskPeriod * 0.4);
         if (IsDeaf)
-            Due += state.Options.AskPeriod * (DeafTurns - 1);
+            Due += state.Pace.AskPeriod * (DeafTurns - 1);
         _turn++;
         Discharge(isInDoubt);
         for (var i = _controls.Count; i < MaxControls; i++)
@@ -108,7 +108,7 @@ internal sealed class Ears(FlockState state, Questions questions, LossMeter loss
             return;
         if (_controls.FindIndex(control => control.Who == from.Address) is >= 0 and var place)
             _controls[place] = _controls[place] with { Vain = 0 };
-        Heard++;
+        Heard += state.Pace.Stretch;
         // A turn counts once, whoever else answers.
         _asked.Forget(turn);
     }

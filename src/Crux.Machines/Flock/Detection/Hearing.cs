@@ -36,11 +36,15 @@ internal sealed class Hearing(FlockState state, Observers observers, HearingTest
     /// <summary>What is told by who runs late, and neither doubts nor alarms for a moment.</summary>
     public const byte JudgesNobody = 254;
 
+    /// <summary>What is told by who can't keep up with what comes, and judges at a slower <see cref="Pace"/>: what it misses says nothing of its line.</summary>
+    public const byte Lags = 253;
+
     // Those of three members for as long as they are remembered, and a few more.
     private const int UsualBeats = 24;
 
     private readonly Queue<(Slot From, Instant At)> _beats = new(UsualBeats);
     private Instant _lastAt;
+    private Instant _lookDue;
 
     /// <summary>A beat came.</summary>
     public void Heard(Slot from)
@@ -77,13 +81,27 @@ internal sealed class Hearing(FlockState state, Observers observers, HearingTest
     }
 
     /// <summary><see cref="Part"/> in percent, as beats carry it; never more than is poor, where a test has just found that.</summary>
-    public byte InPercent => state.Now < state.LateUntil && !IsPoor ? JudgesNobody : Part is { } part ? (byte)Math.Round(100 * (test.FoundPoor ? Math.Min(part, Poor) : part)) : Unknown;
+    public byte InPercent =>
+        state.Now < state.LateUntil && (!IsPoor || state.Pace.IsSlowed) ? JudgesNobody
+        : state.Pace.IsSlowed ? Lags
+        : Part is { } part ? (byte)Math.Round(100 * (test.FoundPoor ? Math.Min(part, Poor) : part)) : Unknown;
 
     /// <summary>This node hears little, yet something, and did so a moment ago: neither is it alone, nor did all die that it watches.</summary>
     public bool IsPoor { get; private set; }
 
     /// <summary>Looks how well this node hears, and has it tested where that is not clear.</summary>
-    public void Look()
+    public void Tick()
+    {
+        // What is counted are seconds of beats: there is no need to look after each datagram.
+        if (state.Now < _lookDue)
+            return;
+        _lookDue = state.Now + (state.Options.BeatPeriod / 8);
+        Look();
+        if (IsPoor)
+            state.HearsPoorlyUntil = state.Now + state.Options.BeatPeriod;
+    }
+
+    private void Look()
     {
         var part = state.Now - _lastAt < state.Options.SilenceWindow ? Part : null;
         // No beat tells nothing new while others speak: those from whom beats came may have evicted this node, and then are not silent.

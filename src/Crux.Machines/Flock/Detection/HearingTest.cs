@@ -62,7 +62,7 @@ internal sealed class HearingTest(FlockState state, Questions questions)
             return;
         }
         _left--;
-        Due = state.Now + (_left == 0 ? AnswerTime : Period);
+        Due = state.Now + state.Pace.Stretched(_left == 0 ? AnswerTime : Period);
         for (var draw = 0; draw < MaxDraws; draw++)
         {
             if (state.View.AnyReachable(state.Random) is var member && !state.IsMe(member) && state.View.FindLive(member.Address) is { } slot)

@@ -39,7 +39,7 @@ internal sealed class Inquest(FlockState state, Questions questions, Survey surv
 
     public Instant Due => IsOpen ? Instant.Min(_next, survey.Due) : survey.Due;
 
-    private TimeSpan Period => state.Options.ProbePeriod * 3;
+    private TimeSpan Period => state.Pace.AtLeastTwoTurns(state.Options.ProbePeriod * 3);
 
     private bool IsLarge => state.View.ReachableCount > MaxAskedAtOnce;
 
@@ -86,7 +86,7 @@ internal sealed class Inquest(FlockState state, Questions questions, Survey surv
     }
 
     // Only the time counts in which somebody answered; where nobody does, this node is alone.
-    private bool IsOver => state.Now - OpenedAt >= state.Options.MaxProbeTime || ears.Heard - _earsFrom >= ears.Needed * Care;
+    private bool IsOver => state.Now - OpenedAt >= state.Pace.MaxProbeTime || ears.Heard - _earsFrom >= ears.Needed * Care;
 
     private void Begin(Instant since)
     {

@@ -38,7 +38,7 @@ internal sealed class Pulse(FlockState state, Mail mail, Observers observers, He
     {
         if (state.Now < _answerDue)
             return;
-        _answerDue = state.Now + (state.Judges ? AnswerPeriod : LateAnswerPeriod);
+        _answerDue = state.Now + state.Pace.AtLeastTwoTurns(state.Judges ? AnswerPeriod : LateAnswerPeriod);
         foreach (var observer in observers.OfMe)
             Send(observer);
     }

@@ -23,7 +23,7 @@ internal sealed class Recurrences(FlockState state)
             past = (0, state.Now, state.Now);
         }
         // One outage makes several doubts, since beats of who does not hear end each of them; it counts once.
-        else if (state.Now - past.Last < state.Options.ProbeTime)
+        else if (state.Now - past.Last < state.Pace.ProbeTime)
         {
             return;
         }

@@ -110,7 +110,7 @@ internal sealed class Survey(FlockState state, Questions questions)
             Drop();
         if (!IsOpen || state.Now < _next)
             return;
-        _next = state.Now + RoundPeriod;
+        _next = state.Now + state.Pace.AtLeastTwoTurns(RoundPeriod);
         // What was asked while this node was deaf tells of nobody but itself, and is asked again once it hears.
         var isDeaf = _round >= 0 && state.HeardAt < _roundAt;
         if (!isDeaf && !_wasDeaf)
@@ -128,7 +128,7 @@ internal sealed class Survey(FlockState state, Questions questions)
     }
 
     // For so long that its own ears can't be the cause: it is the others that are gone, all of them.
-    private bool HasHeardNobodyForLong => state.Now - state.HeardAt >= state.Options.MaxProbeTime && state.Now - OpenedAt >= RoundPeriod * Rounds;
+    private bool HasHeardNobodyForLong => state.Now - state.HeardAt >= state.Pace.MaxProbeTime && state.Now - OpenedAt >= RoundPeriod * Rounds;
 
     private void Ask()
     {

@@ -82,6 +82,10 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
             case StepKind.ClockRate:
                 world.SetClockRate(node, random.Next((2 * step.Ppm) + 1) - step.Ppm);
                 break;
+            case StepKind.Starve:
+                world.Starve(node, step.Processing);
+                EndAfter(step.For, () => world.Starve(node, TimeSpan.Zero));
+                break;
             case StepKind.Flood:
                 world.StartFlood(node, step.PerSecond, step.For!.Value, step.Bytes, step.Forged);
                 break;

@@ -1,0 +1,83 @@
+namespace Crux.Machines.Flock.Detection;
+
+/// <summary>
+/// How fast this node asks the silent. Asking costs a hundred times what rest does: a node that can't keep up with it misses beats and answers, doubts
+/// more members for that, and asks more. So one that lags asks more seldom, and for longer (ADR 0045).
+/// </summary>
+/// <remarks>Lifeguard's local health multiplier (Dadgar et al., 2018), raised by a standing delay as CoDel knows it (RFC 8289): one stall is none.</remarks>
+internal sealed class Pace(FlockOptions options)
+{
+    /// <summary>It asks so many times more seldom, at most.</summary>
+    public const int MaxStretch = 32;
+
+    /// <summary>From here on it is worth a warning: a busy moment does not get so far.</summary>
+    public const int NotableStretch = 8;
+
+    /// <summary>So many turns of the asking lie beyond the longest outage of a member that is well, at any pace.</summary>
+    public const int SpareTurns = 20;
+
+    /// <summary>A deadline that is missed by more, or a socket that is not emptied for longer, is a lag.</summary>
+    public static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Two lags within this are a standing delay, and halve the pace.</summary>
+    public static readonly TimeSpan Together = TimeSpan.FromSeconds(2);
+
+    /// <summary>So long without any doubles it again.</summary>
+    public static readonly TimeSpan Calm = TimeSpan.FromSeconds(5);
+
+    private Instant? _laggedAt;
+    private Instant _easesAt = Instant.Never;
+    private bool _isTold;
+
+    /// <summary>How many times more seldom than the options say it asks: a power of two, and 1 while it keeps up.</summary>
+    public int Stretch { get; private set; } = 1;
+
+    public bool IsSlowed => Stretch > 1;
+
+    /// <summary>It is slowed, and behind at this very moment: what it waits for may have come long ago.</summary>
+    public bool IsBehind { get; private set; }
+
+    /// <summary><see cref="FlockOptions.AskPeriod"/> at this pace.</summary>
+    public TimeSpan AskPeriod => Stretched(options.AskPeriod);
+
+    /// <summary><see cref="FlockOptions.ProbePeriod"/> at this pace.</summary>
+    public TimeSpan ProbePeriod => Stretched(options.ProbePeriod);
+
+    /// <summary><see cref="FlockOptions.ProbeTime"/> at this pace: by default 8 s at most.</summary>
+    public TimeSpan ProbeTime => options.ProbeTime + Extra;
+
+    /// <summary><see cref="FlockOptions.MaxProbeTime"/> at this pace.</summary>
+    public TimeSpan MaxProbeTime => options.MaxProbeTime + Extra + Extra;
+
+    private TimeSpan Extra => new(options.AskPeriod.Ticks * (Stretch - 1) * SpareTurns);
+
+    /// <summary>A period that is long against a turn of asking, made to last no less than two turns where those are stretched.</summary>
+    public TimeSpan AtLeastTwoTurns(TimeSpan period) => IsSlowed && 2 * AskPeriod > period ? 2 * AskPeriod : period;
+
+    public TimeSpan Stretched(TimeSpan period) => new(period.Ticks * Stretch);
+
+    /// <summary>Takes how far behind this node is. True where the pace has just become notable.</summary>
+    public bool Note(Instant now, TimeSpan behind)
+    {
+        if (behind > Tolerance)
+            Lag(now);
+        else if (now >= _easesAt)
+            (Stretch, _easesAt) = (Stretch / 2, Stretch > 2 ? now + Calm : Instant.Never);
+        IsBehind = IsSlowed && behind > Tolerance;
+        var isNews = Stretch >= NotableStretch && !_isTold;
+        _isTold = IsSlowed && (_isTold || isNews);
+        return isNews;
+    }
+
+    private void Lag(Instant now)
+    {
+        var since = now - _laggedAt;
+        if (since < Tolerance)
+            return;
+        _laggedAt = now;
+        if (since < Together)
+            Stretch = Math.Min(2 * Stretch, MaxStretch);
+        if (IsSlowed)
+            _easesAt = now + Calm;
+    }
+}

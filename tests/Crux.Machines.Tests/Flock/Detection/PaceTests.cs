@@ -1,0 +1,54 @@
+using Crux.Machines.Flock;
+using Crux.Machines.Flock.Detection;
+
+namespace Crux.Machines.Tests.Flock.Detection;
+
+public sealed class PaceTests
+{
+    private static readonly FlockOptions Options = new();
+    private static readonly TimeSpan Lag = 2 * Pace.Tolerance;
+
+    private readonly Pace _pace = new(Options);
+    private Instant _now = new(TimeSpan.TicksPerHour);
+
+    [Fact]
+    public void Stalls_that_lie_far_apart_slow_nothing_however_many_datagrams_waited_for_each()
+    {
+        for (var stall = 0; stall < 10; stall++)
+        {
+            Note(1, after: Pace.Together, Lag);
+            Note(700, after: TimeSpan.FromMicroseconds(20), Lag);
+            Assert.Equal((Options.AskPeriod, Options.ProbeTime, Options.MaxProbeTime), (_pace.AskPeriod, _pace.ProbeTime, _pace.MaxProbeTime));
+        }
+    }
+
+    [Fact]
+    public void A_standing_delay_slows_to_a_bound_is_told_once_and_passes()
+    {
+        for (var spell = 0; spell < 2; spell++)
+        {
+            Assert.Equal(1, Note(100, after: Lag, Lag));
+            Assert.Equal((Pace.MaxStretch, TimeSpan.FromSeconds(8), true), (_pace.Stretch, _pace.ProbeTime, _pace.IsBehind));
+            Assert.Equal(0, Note(1, after: Pace.Calm, TimeSpan.Zero));
+            Assert.Equal((Pace.MaxStretch / 2, false), (_pace.Stretch, _pace.IsBehind));
+            Assert.Equal(0, Note(10, after: Pace.Calm, TimeSpan.Zero));
+            Assert.Equal(1, _pace.Stretch);
+        }
+    }
+
+    /// <summary>The bound on false evictions counts these turns.</summary>
+    [Fact]
+    public void At_every_pace_as_many_turns_outlast_the_longest_outage()
+    {
+        var outage = TimeSpan.FromSeconds(1.6);
+        for (var stretch = 1; stretch <= Pace.MaxStretch; stretch *= 2)
+        {
+            Note(1, after: Lag, Lag);
+            Assert.Equal(stretch, _pace.Stretch);
+            Assert.Equal((Options.ProbeTime - outage) / Options.AskPeriod, (_pace.ProbeTime - outage) / _pace.AskPeriod);
+        }
+    }
+
+    // How often it was worth a warning.
+    private int Note(int times, TimeSpan after, TimeSpan behind) => Enumerable.Range(0, times).Count(_ => _pace.Note(_now += after, behind));
+}
