@@ -1,6 +1,6 @@
 namespace Crux.Node.Tests.Flock;
 
-/// <summary>Always has another datagram, of garbage, and is slow to give it: the socket of a process that can't keep up.</summary>
+/// <summary>Always has another datagram, of garbage: the socket of a process that can't keep up.</summary>
 internal sealed class EndlessConfab : IConfab
 {
     public NetAddress Address => NetAddress.V4(0x7F42_00FD, 1);
@@ -15,7 +15,6 @@ internal sealed class EndlessConfab : IConfab
 
     public bool TryReceive(Span<byte> buffer, out NetAddress from, out int length)
     {
-        Thread.Sleep(1);
         (from, length) = (NetAddress.V4(0x7F42_00FC, 1), 1);
         return true;
     }
