@@ -46,6 +46,8 @@ internal static class Targets
         Of("two sealed flocks cross-wired: all are alarmed, 2 x 50", "cross-wired-sealed", 10_000, Counts.Worst, 5, "s", run => Awaited(run, "alarmed")),
         Of("all take 100 datagrams/s at most, 20 % loss: healthy nodes evicted, 60 nodes", "starved-all", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
         Of("a tenth take 100 datagrams/s at most, 20 % loss: healthy nodes evicted, 60 nodes", "starved-few", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
+        Of("three take 25 datagrams/s at most, bursts: healthy nodes evicted, 17 nodes", "starved-bursts", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
+        Of("garbage at 20 times what a node can take, 20 % loss: views that change, 30 nodes", "flood-overrun", 100, Counts.Worst, 0, "", run => run.ViewChanges),
         Of("garbage at 50,000/s at one node: views that change, 50 nodes", "garbage-flood", 5, Counts.Worst, 0, "", run => run.ViewChanges),
     ];
 

@@ -1,4 +1,3 @@
-using Crux.Machines.Flock.Detection;
 using Crux.Machines.Flock.Durable;
 using Crux.Machines.Flock.Election;
 using Crux.Machines.Flock.Events;

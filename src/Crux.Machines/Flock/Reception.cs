@@ -26,7 +26,11 @@ internal sealed class Reception(
     public bool TryTake(NetAddress from, ReadOnlySpan<byte> datagram, out RejectReason reason)
     {
         (IsPlain, WasHello) = (false, false);
-        if (!state.Gate.TryOpen(state.Now, from, datagram, state.Outbox.Scratch.Opened, out var header, out var payload, out reason))
+        var isOpen = state.Gate.TryOpen(state.Now, from, datagram, state.Outbox.Scratch.Opened, out var header, out var payload, out reason);
+        // A doubt about this node may lie seconds back in its socket, or have found no room. Not for a beat: those that are behind would keep each other so.
+        if (state.Pace.IsBehind && !(isOpen && payload is [(byte)MessageKind.Beat, ..]))
+            detection.Pulse.Answer();
+        if (!isOpen)
             return false;
         var reader = new WireReader(payload);
         var kind = (MessageKind)reader.Byte();

@@ -57,6 +57,33 @@ public sealed class StarvationTests
     [InlineData(7)]
     public void A_slow_node_is_not_tried_to_death_by_quick_ones(ulong seed) => AssertHolds("starved-few", seed);
 
+    /// <summary>It spoke up only for a probe, and its socket held seconds of answers to its own, or datagrams whose keys had aged there.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(7)]
+    [InlineData(10)]
+    [InlineData(11)]
+    public void A_node_that_is_seconds_behind_speaks_up_whatever_it_reads(ulong seed) => AssertHolds("starved-bursts", seed);
+
+    [Fact]
+    public void A_node_whose_socket_is_full_of_garbage_stays_a_member() => AssertHolds("flood-overrun", 1);
+
+    /// <summary>Each asked again before it had read the answer, and told again what the others had not come to yet.</summary>
+    [Fact]
+    public void Slow_nodes_that_start_together_do_not_drown_each_other_in_repeats()
+    {
+        using var story = Scenario.Of(1, Nodes, new() { Processing = TimeSpan.FromMilliseconds(20) });
+
+        story.PowerOn(over: TimeSpan.FromSeconds(1)).Run(TimeSpan.FromSeconds(60));
+        // Some 200; with any one of rumours, comparisons and blobs at full pace 300 and more.
+        Assert.InRange(Enumerable.Range(0, Nodes).Average(node => story.World.CountersOf(node)!.Syncs), 1, 270);
+
+        // Candidates gave up before they had read their votes, and stood again, for ever.
+        var sent = story.Run(TimeSpan.FromMinutes(3)).World.Report.Sent;
+        story.StaysAtRest(TimeSpan.FromSeconds(30));
+        Assert.InRange((story.World.Report.Sent - sent) / 30.0 / Nodes, 3, 5);
+    }
+
     private static void AssertHolds(string name, ulong seed)
     {
         var result = new ScenarioRun(ScenarioLibrary.Read(name), seed).Run(TestContext.Current.CancellationToken);

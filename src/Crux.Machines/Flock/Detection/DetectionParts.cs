@@ -10,7 +10,6 @@ internal sealed class DetectionParts
     private readonly FlockState _state;
     private readonly Questions _questions;
     private readonly AlarmBook _alarms;
-    private readonly Pulse _pulse;
 
     public DetectionParts(FlockState state, Mail mail, Observers observers, AlarmBook alarms, Census census)
     {
@@ -19,16 +18,18 @@ internal sealed class DetectionParts
         _questions = new Questions(state, mail, observers);
         var test = new HearingTest(state, _questions);
         var hearing = new Hearing(state, observers, test);
-        _pulse = new Pulse(state, mail, observers, hearing);
+        Pulse = new Pulse(state, mail, observers, hearing);
         var ears = new Ears(state, _questions, loss);
         var survey = new Survey(state, _questions);
         var inquest = new Inquest(state, _questions, survey, ears);
         Verdicts = new Verdicts(state, mail, alarms);
         Jury = new Jury(state, alarms, observers, Verdicts, inquest, survey, census);
-        Detector = new Detector(state, _questions, alarms, observers, loss, ears, hearing, test, _pulse, inquest, survey, Jury);
+        Detector = new Detector(state, _questions, alarms, observers, loss, ears, hearing, test, Pulse, inquest, survey, Jury);
     }
 
     public Detector Detector { get; }
+
+    public Pulse Pulse { get; }
 
     public Jury Jury { get; }
 
@@ -58,9 +59,6 @@ internal sealed class DetectionParts
         {
             case MessageKind.Probe:
                 _questions.OnProbe(sender, ref reader);
-                // The doubt that it should answer may lie seconds behind these probes, or have found no room.
-                if (_state.Pace.IsBehind)
-                    _pulse.Answer();
                 return !reader.Failed;
             case MessageKind.Doubt:
                 var doubt = Questions.ReadDoubt(ref reader);

@@ -154,11 +154,12 @@ internal sealed class ElectionDesk
     // The election knows no view: it is told which terms were heard, whom this node follows, and as what the flock was sealed.
     private void LookAround()
     {
+        _election.Lag = _state.Pace.Lag;
         _election.Raise(_leadership.HighestTerm);
         var followed = _state.Claim is { IsFenced: true } claim && claim.Leader != _state.Id ? claim : null;
         if (followed is not null)
             _election.Follow(_state.Now, followed.Lineage, followed.Term);
-        _election.See(_state.Now, followed is not null && followed.Lineage == _election.Memory.Lineage);
+        _election.See(_state.Now, followed is not null && followed.Lineage == _election.Memory.Lineage ? new Voter(followed.Leader, followed.Address) : null);
         if (_state.Uuid != 0 && !_state.MayFollow(_election.Memory.Lineage))
             _election.Enter(_state.Now, _state.Uuid);
     }

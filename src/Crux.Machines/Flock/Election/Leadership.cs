@@ -167,7 +167,8 @@ internal sealed class Leadership(FlockState state, Rumors rumors)
         _highestTerm = Math.Max(_highestTerm, claim.Term);
         if (claim.Resigns)
         {
-            if (ResignationOf(claim) is { } known && known.Revision >= claim.Revision)
+            // Revisions begin anew with each claim: of an earlier one, however often revised, the end is no news.
+            if (ResignationOf(claim) is { } known && (!claim.Ends(known) || known.Revision >= claim.Revision))
                 return;
             var isSpread = Remember(claim);
             if (state.Claim is { } followed && claim.Ends(followed))

@@ -32,7 +32,7 @@ internal sealed class VoterWatch(FlockState state, Whereabouts places)
     /// <summary>The voters of a set, or those that the last leader named where this node is none of them.</summary>
     public ImmutableArray<VoterReport> Report(VoterSet own)
     {
-        var voters = own.Voters.IsEmpty ? _voters : own.Voters;
+        var voters = own.Contains(state.Id) || _voters.IsEmpty ? own.Voters : _voters;
         Name(voters);
         return [.. voters.Select(voter => new VoterReport(voter.Id, _names.GetValueOrDefault(voter.Id, voter.Id.Brief), voter.Address, PresenceOf(voter)))];
     }

@@ -133,7 +133,7 @@ internal sealed class ExchangeClock(FlockState state, Census census, Rumors rumo
         _vain = gained > 0 ? 0 : _vain + 1;
         _isMoving = gained * 4 > (ulong)state.View.Blocks.Count;
         var slower = Math.Min(1 + (_vain / VainBeforeSlower), MaxSlower);
-        var period = Period * slower * Periods;
+        var period = state.Pace.AtLeastTwoTurns(Period * slower * Periods);
         _due = state.Now + (period * 3 / 4) + state.Random.Next(period / 2);
         if (!HasBytes() || Anybody() is not { } peer)
             return;

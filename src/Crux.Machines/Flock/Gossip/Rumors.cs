@@ -47,7 +47,7 @@ internal sealed class Rumors(FlockState state, Mail mail)
     private Instant _lastRound;
 
     /// <summary>When the next round is due.</summary>
-    public Instant Due => _count == 0 && _claims.Count == 0 ? Instant.Never : _lastRound + Period;
+    public Instant Due => _count == 0 && _claims.Count == 0 ? Instant.Never : _lastRound + state.Pace.AtLeastTwoTurns(Period);
 
     /// <summary>When a record of a live member last came in that is to be passed on: somebody has just joined.</summary>
     public Instant FreshAt { get; private set; } = state.Now - TimeSpan.FromMinutes(1);

@@ -115,6 +115,9 @@ internal sealed class BlobFetch(FlockState state, Mail mail, CloneWatch clones)
         if (state.Now < Due)
             return;
         _nextRound = state.Now + Period;
+        // The answers to the last round may still wait in the socket.
+        if (state.Pace.IsBehind)
+            _nextRound += state.Pace.Stretched(Period);
         // Who comes to a settled flock has its whole view at once, and it grows no further.
         if (IsEager && (!state.View.IsGrowingFast || (state.SettledMembers > 0 && state.View.LiveCount >= state.SettledMembers)))
             WantAll();
@@ -184,7 +187,7 @@ internal sealed class BlobFetch(FlockState state, Mail mail, CloneWatch clones)
         };
         if (holder == state.Self.Address || !state.View.IsLive(holder))
             holder = slot.Address;
-        slot.BlobDue = state.Now + RetryAfter(slot.BlobTries++);
+        slot.BlobDue = state.Now + state.Pace.AtLeastTwoTurns(RetryAfter(slot.BlobTries++));
         if (!_asked.TryGetValue(holder, out var list))
             _asked[holder] = list = [];
         list.Add(slot.Address);

@@ -173,11 +173,12 @@ internal sealed class ElectionNet
             if (ReviewsVoters && node.Saw == _claimant && Now == node.SawAt && _random.Next(10) == 0)
                 Do(node, machine => machine.Follow(node.ClockAt(Now), _claimant.Machine!.Memory.Lineage, _claimant.Machine.Mandate!.Term));
             var isSeen = node.Saw is not null && Now - node.SawAt < Oversight && node.Saw.Machine?.Memory.Lineage == node.Machine!.Memory.Lineage;
-            if (node.Machine!.IsLeaderSeen != isSeen)
-                Do(node, machine => machine.See(node.ClockAt(Now), isSeen));
+            Voter? seen = isSeen ? node.Saw!.Self : null;
+            if (node.Machine!.LeaderSeen != seen)
+                Do(node, machine => machine.See(node.ClockAt(Now), seen));
         }
         if (_claimant?.Machine is { IsLeaderSeen: true })
-            Do(_claimant, machine => machine.See(_claimant.ClockAt(Now), false));
+            Do(_claimant, machine => machine.See(_claimant.ClockAt(Now), null));
         foreach (var leader in Fenced.Where(leader => ReviewsVoters && !leader.IsPaused && _random.Next(3) == 0).ToList())
             Do(leader, machine => machine.TryChange(leader.ClockAt(Now), VotersAfter(leader)));
     }

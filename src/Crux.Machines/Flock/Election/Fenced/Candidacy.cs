@@ -34,7 +34,7 @@ internal sealed class Candidacy(FencedElection election, NodeId self, SeededRand
         if (_canvass is { } canvass && election.Now >= canvass.EndsAt)
         {
             election.Become(ElectionRole.Follower);
-            StandSoon(election.Now);
+            StandSoon(election.Now + (ElectionRules.LagsOfRest * election.Lag));
         }
         if (_canvass is not null)
             Ask();
@@ -58,7 +58,7 @@ internal sealed class Candidacy(FencedElection election, NodeId self, SeededRand
 
     public void Begin(ElectionFlags kind, ulong term)
     {
-        var endsAt = election.Now + ElectionRules.CanvassLife + random.Next(ElectionRules.StandJitter);
+        var endsAt = election.Now + ElectionRules.CanvassLife + (ElectionRules.LagsOfCanvass * election.Lag) + random.Next(ElectionRules.StandJitter);
         _canvass = new Canvass(kind, term, ++_canvasses, election.Now, endsAt);
         // A vote for itself counts like any other: once it is on disk.
         _votedAt = election.Written;
@@ -98,18 +98,22 @@ internal sealed class Candidacy(FencedElection election, NodeId self, SeededRand
         var canvass = _canvass!;
         if (election.Now < canvass.RetryDue)
             return;
-        canvass.RetryDue = election.Now + ElectionRules.RetryPeriod;
+        canvass.RetryDue = election.Now + ElectionRules.RetryPeriod + election.Lag;
         // Nobody is asked for a vote before this node's own is on disk.
         if (!canvass.HasGranted(self))
             return;
         var memory = election.Memory;
         var set = (canvass.Kind & ElectionFlags.Founding) != 0 ? memory.Set : memory.Set with { Voters = [] };
-        foreach (var voter in election.Others.Where(voter => !canvass.HasGranted(voter.Id)))
+        foreach (var voter in Asked(canvass).Where(voter => !canvass.HasGranted(voter.Id)))
         {
             var question = election.Compose(ElectionMessageKind.Canvass, canvass.Kind, canvass.Number, self, set) with { Term = canvass.Term };
             election.Letters.Add(new(voter, question));
         }
     }
+
+    // This node may have been replaced while it was away. Only the leader can tell it, and that may be none of the voters it knows.
+    private IEnumerable<Voter> Asked(Canvass canvass) =>
+        !canvass.IsReal && election.LeaderSeen is { } leader && !election.Memory.Set.Contains(leader.Id) ? election.Others.Append(leader) : election.Others;
 
     private void Count(Canvass canvass)
     {

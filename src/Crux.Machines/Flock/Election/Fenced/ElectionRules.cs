@@ -39,6 +39,12 @@ internal static class ElectionRules
     /// <summary>How long one canvass goes on before a new one is begun; a random part of <see cref="StandJitter"/> comes on top.</summary>
     public static readonly TimeSpan CanvassLife = TimeSpan.FromMilliseconds(700);
 
+    /// <summary>A canvass is longer by so many of <see cref="FencedElection.Lag"/>: the question waits in a socket, and so does the answer.</summary>
+    public const int LagsOfCanvass = 2;
+
+    /// <summary>After a canvass in vain so many pass before the next, in which the sockets empty.</summary>
+    public const int LagsOfRest = 4;
+
     /// <summary>How long a voter that told one candidate it would vote for it tells no other so: what a vote takes, even with a slow disk.</summary>
     public static readonly TimeSpan LeanTime = TimeSpan.FromMilliseconds(400);
 

@@ -70,7 +70,13 @@ internal sealed class FencedElection
     /// Whether the owner sees this lineage's leader alive and leading. A leader asks no more voters than it needs, so that whom it has not
     /// asked does not stand against it.
     /// </summary>
-    public bool IsLeaderSeen { get; private set; }
+    public bool IsLeaderSeen => LeaderSeen is not null;
+
+    /// <summary>Who that is.</summary>
+    public Voter? LeaderSeen { get; private set; }
+
+    /// <summary>How much longer an answer may take because the owner can't keep up. It stretches a candidate's patience, and never a promise or a lease.</summary>
+    public TimeSpan Lag { get; set; }
 
     /// <summary>When something is due that no message brings about.</summary>
     public Instant Due => Role == ElectionRole.Leading ? _incumbent.Due : Instant.Min(_candidacy.Due, HoldsLease ? Mandate!.Until : Instant.Never);
@@ -268,13 +274,13 @@ internal sealed class FencedElection
         return _incumbent.TryChange(voters);
     }
 
-    /// <summary>Tells whether the owner sees the leader lead.</summary>
-    public void See(Instant now, bool isLeaderSeen)
+    /// <summary>Tells whom the owner sees lead this lineage, if anybody.</summary>
+    public void See(Instant now, Voter? leader)
     {
-        Now = now;
-        if (IsLeaderSeen == isLeaderSeen)
+        var wasSeen = IsLeaderSeen;
+        (Now, LeaderSeen) = (now, leader);
+        if (IsLeaderSeen == wasSeen)
             return;
-        IsLeaderSeen = isLeaderSeen;
         if (Role == ElectionRole.Canvassing)
             Become(ElectionRole.Follower);
         if (Role == ElectionRole.Follower)

@@ -1,7 +1,6 @@
 using Crux.Machines.Flock;
-using Crux.Machines.Flock.Detection;
 
-namespace Crux.Machines.Tests.Flock.Detection;
+namespace Crux.Machines.Tests.Flock;
 
 public sealed class PaceTests
 {

@@ -1,7 +1,7 @@
-namespace Crux.Machines.Flock.Detection;
+namespace Crux.Machines.Flock;
 
 /// <summary>
-/// How fast this node asks the silent. Asking costs a hundred times what rest does: a node that can't keep up with it misses beats and answers, doubts
+/// How fast this node asks and tells. Asking the silent costs a hundred times what rest does: a node that can't keep up with it misses beats and answers, doubts
 /// more members for that, and asks more. So one that lags asks more seldom, and for longer (ADR 0045).
 /// </summary>
 /// <remarks>Lifeguard's local health multiplier (Dadgar et al., 2018), raised by a standing delay as CoDel knows it (RFC 8289): one stall is none.</remarks>
@@ -49,10 +49,13 @@ internal sealed class Pace(FlockOptions options)
     /// <summary><see cref="FlockOptions.MaxProbeTime"/> at this pace.</summary>
     public TimeSpan MaxProbeTime => options.MaxProbeTime + Extra + Extra;
 
+    /// <summary>What a datagram is taken to wait before it is read: two turns where those are stretched, by default 0.64 s at most; else nothing.</summary>
+    public TimeSpan Lag => IsSlowed ? 2 * AskPeriod : TimeSpan.Zero;
+
     private TimeSpan Extra => new(options.AskPeriod.Ticks * (Stretch - 1) * SpareTurns);
 
     /// <summary>A period that is long against a turn of asking, made to last no less than two turns where those are stretched.</summary>
-    public TimeSpan AtLeastTwoTurns(TimeSpan period) => IsSlowed && 2 * AskPeriod > period ? 2 * AskPeriod : period;
+    public TimeSpan AtLeastTwoTurns(TimeSpan period) => Lag > period ? Lag : period;
 
     public TimeSpan Stretched(TimeSpan period) => new(period.Ticks * Stretch);
 
@@ -60,7 +63,7 @@ internal sealed class Pace(FlockOptions options)
     public bool Note(Instant now, TimeSpan behind)
     {
         if (behind > Tolerance)
-            Lag(now);
+            NoteLag(now);
         else if (now >= _easesAt)
             (Stretch, _easesAt) = (Stretch / 2, Stretch > 2 ? now + Calm : Instant.Never);
         IsBehind = IsSlowed && behind > Tolerance;
@@ -69,7 +72,7 @@ internal sealed class Pace(FlockOptions options)
         return isNews;
     }
 
-    private void Lag(Instant now)
+    private void NoteLag(Instant now)
     {
         var since = now - _laggedAt;
         if (since < Tolerance)
