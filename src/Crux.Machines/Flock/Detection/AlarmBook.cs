@@ -75,8 +75,9 @@ internal sealed class AlarmBook(FlockState state, Observers observers)
 
     public AlarmCase? Find(NetAddress subject) => _bySubject.GetValueOrDefault(subject);
 
-    /// <summary>Whether this node, or one that watches the slot, alarms on this life of it.</summary>
-    public bool IsDoubted(MemberRecord subject) => Find(subject.Address)?.CountOn(subject, state.Now) > 0;
+    /// <summary>Whether one that watches the slot alarms on this life of it; where all watch all, this node itself (ADR 0046).</summary>
+    public bool IsDoubted(MemberRecord subject) =>
+        Find(subject.Address) is { } one && one.CountOn(subject, state.Now) > 0 && (!observers.IsSmall || one.HasWordOf(state.Self.Address));
 
     /// <summary>A member on whom the alarms suffice goes at that time, if it would have gone later: nobody else is silent.</summary>
     public void Hasten(MemberRecord subject, Instant at)
@@ -115,7 +116,7 @@ internal sealed class AlarmBook(FlockState state, Observers observers)
             if (one.IsStale || state.Now >= one.ExpiresAt || (hasViewChanged && RecordOf(one) != one.Record))
             {
                 var wasSilent = one.IsSilent;
-                var isLeft = one.Review(RecordOf(one), state.Now, state.Self.Address);
+                var isLeft = one.Review(RecordOf(one), state.Now, state.Self.Address, observers.IsSmall);
                 Silences += wasSilent != one.IsSilent ? 1UL : 0;
                 if (!isLeft)
                 {

@@ -19,8 +19,8 @@ internal sealed class AlarmCase(NetAddress subject)
     /// <summary>Whether this node was one of them.</summary>
     public bool IsMine { get; private set; }
 
-    /// <summary>Whether others need not wait for this member's own word: this node, or two others, find it silent.</summary>
-    public bool IsSilent => IsMine || Said >= 2;
+    /// <summary>Whether others need not wait for this member's own word: this node finds it silent, or two others where it is not sure to have asked.</summary>
+    public bool IsSilent { get; private set; }
 
     /// <summary>When the member may go, by what was said then: the one that heard it last says, or who knows that it is the last one.</summary>
     public Instant MayGoAt => IsHastened(Record) ? Sooner!.Value.At : _lastCut;
@@ -67,8 +67,9 @@ internal sealed class AlarmCase(NetAddress subject)
     /// <param name="record">What the view holds of the member; null where nobody lives there.</param>
     /// <param name="now">The time.</param>
     /// <param name="self">This node.</param>
+    /// <param name="watchesAll">Whether it asks every member itself on whom anybody alarms.</param>
     /// <returns>Whether any are left.</returns>
-    public bool Review(MemberRecord? record, Instant now, NetAddress self)
+    public bool Review(MemberRecord? record, Instant now, NetAddress self, bool watchesAll)
     {
         (Record, Said, IsMine, IsStale, ExpiresAt, _lastCut, Weighed) = (record ?? default, 0, false, false, Instant.Never, new Instant(0), default);
         for (var i = 0; i < _entries.Count; i++)
@@ -81,6 +82,7 @@ internal sealed class AlarmCase(NetAddress subject)
             _entries[Said++] = _entries[i];
         }
         _entries.RemoveRange(Said, _entries.Count - Said);
+        IsSilent = IsMine || (Said >= 2 && !watchesAll);
         return Said > 0;
     }
 

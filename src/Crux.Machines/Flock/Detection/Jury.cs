@@ -180,13 +180,16 @@ internal sealed class Jury(FlockState state, AlarmBook alarms, Observers observe
         // When hundreds fall silent an alarm comes with every datagram, and most change nothing of who can speak on whom.
         if (subject.Weighed.Watchers != watchers || subject.Weighed.Silences != alarms.Silences)
         {
-            var (count, muted, watches) = (0, 0, false);
+            var (count, muted, gone, watches) = (0, 0, subject.Said, false);
             foreach (var watcher in watchers)
             {
                 watches |= watcher == state.Self.Address;
+                gone -= subject.HasWordOf(watcher) ? 1 : 0;
                 muted += IsSilent(watcher) && subject.HasWordOf(watcher) ? 1 : 0;
                 count += IsSilent(watcher) || (observers.Abstainers.Has(watcher) && !subject.HasWordOf(watcher)) ? 0 : 1;
             }
+            // A deaf one accuses all before it is evicted. Among few, fewer words are needed from then on, and its own must not be one of them.
+            muted += observers.IsSmall ? gone : 0;
             // What a survey finds holds for a moment only.
             subject.Weighed = (SeesSplit ? null : watchers, alarms.Silences, count, muted, watches);
         }

@@ -14,6 +14,12 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
     /// <summary>How long a member has to refute what others say of it.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
+    /// <summary>
+    /// The same for an eviction where all watch all. There one or two are a large part of those whom the member asks first, which then takes up to
+    /// <see cref="Scan.Probation.AskingTime"/>; and of a true end each finds out for itself.
+    /// </summary>
+    public static readonly TimeSpan GraceAmongFew = TimeSpan.FromSeconds(2.5);
+
     public const int MaxHearsay = 1_024;
 
     /// <summary>Least time between two messages that tell a member what is said of it.</summary>
@@ -191,6 +197,8 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
         }
         if (before.Status == RecordStatus.Alive && wasLive && record.Status == RecordStatus.Evicted)
             Relapses.Note(record);
+        if (before.Status == RecordStatus.Evicted && record.IsLive)
+            Relapses.NoteReturn(record.Address);
         if (wasLive)
             _spotChecks.Note(before.Status, record.Status);
         if (wasLive || record.IsLive)
@@ -233,8 +241,13 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
         for (var i = _hearsay.Count - 1; i >= 0; i--)
         {
             var slot = _hearsay[i];
-            if (slot.Hearsay is not null && state.Now < slot.HearsayDue)
+            if (slot.Hearsay is { } said && state.Now < slot.HearsayDue)
+            {
+                // Perhaps nobody else has heard it, and a datagram may be lost.
+                if (IsEvictionAmongFew(said))
+                    Tell(slot, said);
                 continue;
+            }
             _hearsay.RemoveAt(i);
             if (slot.Hearsay is { } verdict)
                 Apply(verdict, slot.Informant, spread: true);
@@ -287,10 +300,17 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
             if (_hearsay.Count == MaxHearsay)
                 return;
             _hearsay.Add(slot);
-            slot.HearsayDue = state.Now + Grace;
+            slot.HearsayDue = state.Now + (IsEvictionAmongFew(record) ? GraceAmongFew : Grace);
         }
         if (slot.Hearsay is not { } held || record.CompareTo(held) > 0)
             slot.Hearsay = record;
+        Tell(slot, record);
+    }
+
+    private bool IsEvictionAmongFew(MemberRecord record) => record.Status == RecordStatus.Evicted && state.View.ReachableCount <= Observers.SmallFlock;
+
+    private void Tell(Slot slot, MemberRecord record)
+    {
         if (state.Now < slot.ApproachDue)
             return;
         slot.ApproachDue = state.Now + TellPeriod;

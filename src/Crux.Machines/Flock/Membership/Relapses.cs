@@ -21,6 +21,9 @@ internal sealed class Relapses(FlockState state)
     /// <summary>The longest proof.</summary>
     public static readonly TimeSpan MaxProof = TimeSpan.FromSeconds(240);
 
+    /// <summary>Within this one that is back has heard of the new lives of all whom it had evicted itself.</summary>
+    public static readonly TimeSpan Homecoming = TimeSpan.FromSeconds(5);
+
     private readonly Dictionary<NetAddress, Relapse> _past = [];
     private readonly Queue<(NetAddress Address, Instant At)> _order = new();
 
@@ -34,6 +37,16 @@ internal sealed class Relapses(FlockState state)
         _past[evicted.Address] = new Relapse(evicted.Salt, counts ? before.Count + 1 : 1, state.Now);
         _order.Enqueue((evicted.Address, state.Now));
     }
+
+    /// <summary>Somebody lives again where one was evicted.</summary>
+    public void NoteReturn(NetAddress address)
+    {
+        if (_past.TryGetValue(address, out var past))
+            _past[address] = past with { BackAt = state.Now };
+    }
+
+    /// <summary>Whether a member was out until a moment ago: what it holds of others it has found out elsewhere.</summary>
+    public bool IsJustBack(NetAddress address) => _past.TryGetValue(address, out var past) && state.Now - past.BackAt < Homecoming;
 
     /// <summary>How long a boot at an address has to prove that it is well before it is a member again.</summary>
     public TimeSpan ProofOf(NetAddress address, ulong salt)
@@ -65,5 +78,5 @@ internal sealed class Relapses(FlockState state)
         }
     }
 
-    private readonly record struct Relapse(ulong Salt, int Count, Instant At);
+    private readonly record struct Relapse(ulong Salt, int Count, Instant At, Instant? BackAt = null);
 }

@@ -111,8 +111,10 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
             introductions.Hello(_asked[_turn++ % _asked.Count], Reach.Proven);
     }
 
-    // Who lives in another part of what was one flock speaks for that part only: there it is the usual merging.
-    private bool IsOneOfMine(NetAddress from) => state.View.IsLive(from) || state.View.ReachableCount == 1;
+    // Who lives in another part of what was one flock speaks for that part only, also in the moment after it came back: there it is the usual merging.
+    private bool IsOneOfMine(NetAddress from) => IsCompanion(from) || !state.View.Reachable.Any(member => IsCompanion(member.Address));
+
+    private bool IsCompanion(NetAddress member) => member != state.Self.Address && state.View.IsLive(member) && !census.Relapses.IsJustBack(member);
 
     private void Begin(MemberRecord verdict, NetAddress from, TimeSpan proof)
     {
@@ -130,6 +132,9 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
     {
         for (var draw = 0; draw < 2 * MaxAsked && _asked.Count < MaxAsked; draw++)
             Ask(state.View.AnyReachable(state.Random).Address);
+        // Among few, one that chance leaves out can turn the majority.
+        foreach (var member in state.View.ReachableCount <= MaxAsked ? state.View.Reachable : [])
+            Ask(member.Address);
         // All seem gone to this node: it is where they were that they are looked for.
         foreach (var lost in state.View.Lost)
         {

@@ -31,7 +31,7 @@ public sealed class AlarmCaseTests
                     break;
                 case 1 when random.Next(20) == 0:
                     record = record with { Incarnation = record.Incarnation + 1 };
-                    one.Review(record, now, Self);
+                    one.Review(record, now, Self, watchesAll: false);
                     break;
                 case 2:
                     one.Renew(Alarm.On(record, observer, default), record, now);
@@ -44,7 +44,7 @@ public sealed class AlarmCaseTests
                     break;
             }
             if (one.IsStale || now >= one.ExpiresAt)
-                one.Review(record, now, Self);
+                one.Review(record, now, Self, watchesAll: false);
             else
                 held++;
             Assert.Equal((one.CountOn(record, now), one.CutAt(record, now)), (one.Said, one.MayGoAt));
