@@ -55,6 +55,11 @@ internal sealed partial class FlockReporter : IDisposable
             case ViewUnsettled or MemberDoubted:
                 LogDetail(news.Text);
                 break;
+            // Every newcomer speaks before it has the flock's keys, and before all have heard of it.
+            case DatagramRejected { Reason: RejectReason.WrongTier or RejectReason.Stranger }:
+            case KeysInUse or OrderTaken or FlockSealed:
+                LogNews(news.Text);
+                break;
             case CloneSeen clone:
                 LogCloneSeen(clone.Id, clone.Name, clone.Kept, clone.Aside);
                 break;
@@ -117,6 +122,9 @@ internal sealed partial class FlockReporter : IDisposable
 
     [LoggerMessage(EventId = 1112, Level = LogLevel.Critical, Message = "This node has the identity ({Node}) of the one at {Kept}, which was started first: its disk was copied, and it is put aside. Run 'crux node new-identity' here and restart fulcrum.")]
     private partial void LogPutAside(NodeId node, NetAddress kept);
+
+    [LoggerMessage(EventId = 1114, Level = LogLevel.Information, Message = "{News}")]
+    private partial void LogNews(string news);
 
     [LoggerMessage(EventId = 1120, Level = LogLevel.Error, Message = "{Path} can't be written, and this node takes no part in what depends on it; the next try comes in {Pause}. Is the disk full?")]
     public partial void LogNotWritten(Exception problem, string path, TimeSpan pause);

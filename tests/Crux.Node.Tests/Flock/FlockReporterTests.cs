@@ -42,6 +42,17 @@ public sealed class FlockReporterTests
     }
 
     [Fact]
+    public void What_happens_in_every_healthy_flock_is_no_warning()
+    {
+        var logs = new CollectedLogs();
+        using var reporter = Reporter(logs);
+        reporter.Report(new KeysInUse(1));
+        reporter.Report(new FlockSealed(1, "lab", "alpha"));
+        reporter.Report(new DatagramRejected(Other.Address, RejectReason.WrongTier, 3));
+        Assert.Equal(["Information", "Information", "Information"], logs.Lines.Select(line => line.Split(' ')[0]));
+    }
+
+    [Fact]
     public void Where_a_node_looks_is_told_with_its_contacts()
     {
         var logs = new CollectedLogs();
