@@ -2,7 +2,7 @@ using Crux.Machines.Flock.Events;
 
 namespace Crux.Simulator.Tests.Flock;
 
-/// <summary>Whatever befalls fewer than half of a small flock, the others keep each other (ADR 0046).</summary>
+/// <summary>What befalls some of a small flock does not make the others lose each other (ADR 0046).</summary>
 public sealed class BystanderTests
 {
     private const ulong Seeds = 4;

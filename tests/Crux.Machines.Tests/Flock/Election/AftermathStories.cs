@@ -13,7 +13,7 @@ public sealed class AftermathStories
     public void Of_two_resignations_of_one_leader_the_earlier_does_not_go_round_for_ever()
     {
         var flock = DepartureStories.Settled(4, 1);
-        flock.Run(While);
+        Assert.True(flock.RunUntil(() => VoterStories.LeaderOf(flock) is not null, While));
         var body = flock.Living.First(node => node != VoterStories.LeaderOf(flock));
         using var insider = new Insider(flock, body);
         var signer = flock.Signers.For((ulong)TestFlock.HostOf(body.Address));
@@ -22,7 +22,8 @@ public sealed class AftermathStories
         foreach (var node in flock.Living.Where(node => node != body))
             insider.Gossip(node, [later.Signed(signer), (later with { Term = 2, Revision = 4 }).Signed(signer)]);
 
-        AssertFallsQuiet(flock, MessageKind.Gossip);
+        // Before the insider, which sends no beats, is evicted: that ends all talk of it.
+        AssertFallsQuiet(flock, MessageKind.Gossip, TimeSpan.FromMilliseconds(700));
     }
 
     /// <summary>It asked only the voters that it knew, and none of them may say who votes.</summary>
@@ -44,7 +45,7 @@ public sealed class AftermathStories
         foreach (var dead in flock.Nodes.Where(node => node.IsDead).ToList())
             flock.Start(TestFlock.HostOf(dead.Address));
 
-        AssertFallsQuiet(flock, MessageKind.Canvass);
+        AssertFallsQuiet(flock, MessageKind.Canvass, While);
         VoterStories.LeaderOf(flock)!.IsDead = true;
         flock.Run(While);
         Assert.All(flock.Living, node => Assert.Equal(VotersOf(VoterStories.LeaderOf(flock)!), VotersOf(node)));
@@ -52,11 +53,11 @@ public sealed class AftermathStories
 
     private static List<NodeId> VotersOf(TestNode node) => [.. node.Machine.Election.Voters.Select(voter => voter.Id)];
 
-    private static void AssertFallsQuiet(TestFlock flock, MessageKind kind)
+    private static void AssertFallsQuiet(TestFlock flock, MessageKind kind, TimeSpan within)
     {
-        flock.Run(While);
+        flock.Run(within);
         var before = Sent();
-        flock.Run(While);
+        flock.Run(within);
         Assert.Equal(before, Sent());
 
         long Sent() => flock.Living.Sum(node => node.Machine.Counters.DatagramsOf((int)kind));
