@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Crux.Simulator.Scenarios;
 
 namespace Crux.Bench.Flock;
@@ -13,6 +14,9 @@ internal static class CodeIdentity
 {
     private const int Digits = 16;
 
+    // A new kind of step, or a key that a scenario does not use, must not make it another scenario.
+    private static readonly JsonSerializerOptions Form = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault, Converters = { new JsonStringEnumConverter() } };
+
     /// <summary>Stands for the sources.</summary>
     public static string OfSources { get; } = HashOf("simulated.txt");
 
@@ -21,7 +25,7 @@ internal static class CodeIdentity
 
     /// <summary>Stands for the sources and a scenario.</summary>
     public static string Of(ScenarioFile scenario) =>
-        OfSources + "-" + Shorten(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(scenario with { About = "" })))[..8];
+        OfSources + "-" + Shorten(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(scenario with { About = "" }, Form)))[..8];
 
     // Folders list their files in an order of their own.
     private static string HashOf(string list) => Shorten(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', SourceHashes(list).Order(StringComparer.Ordinal)))));

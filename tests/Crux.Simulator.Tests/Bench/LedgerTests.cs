@@ -26,6 +26,11 @@ public sealed class LedgerTests : IDisposable
         Assert.Empty(Open().Former);
     }
 
+    /// <summary>A new key of steps once orphaned days of runs. Where this fails though the file is as it was, the ledger has to be given the new names.</summary>
+    [Fact]
+    public void A_scenario_keeps_the_name_that_its_runs_bear() =>
+        Assert.EndsWith("-3161e38e", CodeIdentity.Of(ScenarioLibrary.Read("keys-day")), StringComparison.Ordinal);
+
     [Fact]
     public void Runs_of_former_code_wait_to_be_carried_over_and_do_not_count_until_then()
     {
