@@ -27,6 +27,9 @@ public sealed partial class FlockMachine : IDisposable
     /// </summary>
     public static readonly TimeSpan StirPeriod = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>The same while a large flock forms, and the longest that its scan waits: rumours and beats bring a step about as often anyway.</summary>
+    public static readonly TimeSpan FormingStirPeriod = TimeSpan.FromMilliseconds(350);
+
     private readonly FlockState _state;
     private readonly Rumors _rumors;
     private readonly BlobFetch _blobs;
@@ -347,10 +350,11 @@ public sealed partial class FlockMachine : IDisposable
 
     private void Stir()
     {
-        if (_state.Now >= _steppedAt + StirPeriod)
+        var due = _steppedAt + (_state.View.IsForming ? FormingStirPeriod : StirPeriod);
+        if (_state.Now >= due)
             Step();
         else
-            NextDeadline = Instant.Min(Soonest(), _steppedAt + StirPeriod);
+            NextDeadline = Instant.Min(Soonest(), due);
     }
 
     // What a plain datagram can have made due. Most change nothing at all, and to ask every part costs more than they do; what is due
@@ -364,7 +368,7 @@ public sealed partial class FlockMachine : IDisposable
     private Instant Earliest()
     {
         var due = Instant.Min(_census.Due, _detector.Due);
-        due = Instant.Min(due, Instant.Min(_jury.Due, _scanner.Due));
+        due = Instant.Min(due, Instant.Min(_jury.Due, _state.View.IsForming ? _steppedAt + FormingStirPeriod : _scanner.Due));
         due = Instant.Min(due, Instant.Min(_settlement.Due, _leadership.Due));
         due = Instant.Min(due, _election.Due);
         due = Instant.Min(due, Instant.Min(Instant.Min(_blobs.Due, _roll.Due), Instant.Min(_rumors.Due, _exchanges.Due)));

@@ -191,7 +191,7 @@ internal sealed class FlockState
 
     /// <summary>A member watches this node, or is watched by it: its key will be needed if that lasts.</summary>
     public void WantNeighbourBlob(Slot slot) =>
-        Want(slot, Now + (View.IsGrowingFast ? BlobPatience : View.LiveCount > Growth.FewMembers ? BlobGathering : TimeSpan.Zero));
+        Want(slot, Now + (View.IsGrowingFast || View.IsForming ? BlobPatience : View.LiveCount > Growth.FewMembers ? BlobGathering : TimeSpan.Zero));
 
     /// <summary>Whatever was asked for so far was asked in vain: nobody could read this node's questions, or it the answers.</summary>
     public void WantBlobsAnew()

@@ -25,6 +25,13 @@ internal sealed class Pace(FlockOptions options)
     /// <summary>So long without any doubles it again.</summary>
     public static readonly TimeSpan Calm = TimeSpan.FromSeconds(5);
 
+    /// <summary>For so long a process compiles itself and checks the keys of all at once: a lag of that time that passes says nothing of what it can take.</summary>
+    public static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(3);
+
+    /// <summary>So long without any gives the whole pace back, where the last lag was of the <see cref="WarmUp"/>.</summary>
+    public static readonly TimeSpan CalmAfterWarmUp = TimeSpan.FromMilliseconds(200);
+
+    private Instant? _warmAt;
     private Instant? _laggedAt;
     private Instant _easesAt = Instant.Never;
     private bool _isTold;
@@ -52,6 +59,8 @@ internal sealed class Pace(FlockOptions options)
     /// <summary>What a datagram is taken to wait before it is read: two turns where those are stretched, by default 0.64 s at most; else nothing.</summary>
     public TimeSpan Lag => IsSlowed ? 2 * AskPeriod : TimeSpan.Zero;
 
+    private bool LaggedOnlyWhileNew => _laggedAt < _warmAt;
+
     private TimeSpan Extra => new(options.AskPeriod.Ticks * (Stretch - 1) * SpareTurns);
 
     /// <summary>A period that is long against a turn of asking, made to last no less than two turns where those are stretched.</summary>
@@ -62,12 +71,13 @@ internal sealed class Pace(FlockOptions options)
     /// <summary>Takes how far behind this node is. True where the pace has just become notable.</summary>
     public bool Note(Instant now, TimeSpan behind)
     {
+        _warmAt ??= now + WarmUp;
         if (behind > Tolerance)
             NoteLag(now);
         else if (now >= _easesAt)
-            (Stretch, _easesAt) = (Stretch / 2, Stretch > 2 ? now + Calm : Instant.Never);
+            (Stretch, _easesAt) = Stretch > 2 && !LaggedOnlyWhileNew ? (Stretch / 2, now + Calm) : (1, Instant.Never);
         IsBehind = IsSlowed && behind > Tolerance;
-        var isNews = Stretch >= NotableStretch && !_isTold;
+        var isNews = Stretch >= NotableStretch && !_isTold && !LaggedOnlyWhileNew;
         _isTold = IsSlowed && (_isTold || isNews);
         return isNews;
     }
@@ -81,6 +91,6 @@ internal sealed class Pace(FlockOptions options)
         if (since < Together)
             Stretch = Math.Min(2 * Stretch, MaxStretch);
         if (IsSlowed)
-            _easesAt = now + Calm;
+            _easesAt = now + (LaggedOnlyWhileNew ? CalmAfterWarmUp : Calm);
     }
 }

@@ -77,6 +77,8 @@ internal sealed class Reception(
             return clones.OnProof(ref reader);
         if (kind is MessageKind.Sync or MessageKind.Maps)
             TakeAsker(from, header, reader);
+        else if (state.View.IsForming && kind is MessageKind.Gossip or MessageKind.WantBlobs)
+            TakeFellow(from, header);
         // Who is sealed and who is not yet may be strangers to each other, or members.
         if (kind == MessageKind.Birth && Births.IsForStrangers(reader.Peek()))
             return births.OnStranger(from, header.Salt, ref reader);
@@ -203,6 +205,14 @@ internal sealed class Reception(
         var (incarnation, status) = RecordCodec.ReadLife(ref reader);
         if (!reader.Failed && status == RecordStatus.Alive)
             census.Greet(new MemberRecord(from, incarnation, status, header.Salt));
+    }
+
+    // While a large flock forms, many who speak to this node are not in its view yet. Each has shown as much as one who asks, and every boot
+    // begins with its first life. It is not passed on: others tell of it already.
+    private void TakeFellow(NetAddress from, FrameHeader header)
+    {
+        if (!state.View.TryGet(from, out _) && !IsOfBefore(header))
+            census.Learn(new MemberRecord(from, MemberRecord.FirstLife, RecordStatus.Alive, header.Salt), from, hops: 0);
     }
 
     private bool TakeRequest(MemberRecord sender, MessageKind kind, ref WireReader reader)

@@ -35,6 +35,16 @@ public sealed class PaceTests
         }
     }
 
+    /// <summary>Half a second of compiling had a newcomer warn, and ask for names every two seconds.</summary>
+    [Fact]
+    public void A_lag_of_the_start_that_passes_is_forgotten_at_once_and_warns_nobody()
+    {
+        Assert.Equal(0, Note(6, after: Lag, Lag));
+        Assert.Equal(Pace.MaxStretch, _pace.Stretch);
+        Assert.Equal(0, Note(1, after: Pace.CalmAfterWarmUp, TimeSpan.Zero));
+        Assert.Equal(1, _pace.Stretch);
+    }
+
     /// <summary>The bound on false evictions counts these turns.</summary>
     [Fact]
     public void At_every_pace_as_many_turns_outlast_the_longest_outage()

@@ -41,6 +41,7 @@ internal sealed class BlobFetch(FlockState state, Mail mail, CloneWatch clones)
     private readonly SortedDictionary<NetAddress, List<NetAddress>> _asked = [];
     private ulong _walkedAt = ulong.MaxValue;
     private Instant _nextRound = state.Now;
+    private bool _wasBehind;
 
     /// <summary>Bytes of blobs that came so far, wanted or not.</summary>
     public long TakenBytes { get; private set; }
@@ -50,10 +51,13 @@ internal sealed class BlobFetch(FlockState state, Mail mail, CloneWatch clones)
         get
         {
             if (IsEager && _walkedAt != state.View.Version)
-                return _nextRound;
-            return state.BlobsWanted.Count > 0 ? Instant.Max(_nextRound, state.BlobsDue) : Instant.Never;
+                return NextRound;
+            return state.BlobsWanted.Count > 0 ? Instant.Max(NextRound, state.BlobsDue) : Instant.Never;
         }
     }
+
+    // The answers to the last round may still wait in the socket. By the pace of now: it may have come back since.
+    private Instant NextRound => _wasBehind ? _nextRound + state.Pace.Stretched(Period) : _nextRound;
 
     private bool IsEager => state.View.LiveCount <= Math.Min(EagerMembers, state.Options.AcquaintedMembers);
 
@@ -114,10 +118,7 @@ internal sealed class BlobFetch(FlockState state, Mail mail, CloneWatch clones)
     {
         if (state.Now < Due)
             return;
-        _nextRound = state.Now + Period;
-        // The answers to the last round may still wait in the socket.
-        if (state.Pace.IsBehind)
-            _nextRound += state.Pace.Stretched(Period);
+        (_nextRound, _wasBehind) = (state.Now + Period, state.Pace.IsBehind);
         // Who comes to a settled flock has its whole view at once, and it grows no further.
         if (IsEager && (!state.View.IsGrowingFast || (state.SettledMembers > 0 && state.View.LiveCount >= state.SettledMembers)))
             WantAll();
@@ -163,7 +164,12 @@ internal sealed class BlobFetch(FlockState state, Mail mail, CloneWatch clones)
                 continue;
             }
             wanted[kept++] = slot;
-            if (planned < MaxWantedPerRound && state.Now >= slot.BlobDue)
+            // Most neighbours of a large flock that forms will have made way for others by its end.
+            if (state.View.IsForming && !slot.IsBlobNeeded)
+            {
+                slot.BlobDue = state.Now + FlockState.BlobPatience;
+            }
+            else if (planned < MaxWantedPerRound && state.Now >= slot.BlobDue)
             {
                 planned++;
                 Plan(slot);

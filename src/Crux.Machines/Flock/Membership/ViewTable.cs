@@ -24,6 +24,7 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
     private ulong _graveWork;
     private readonly ulong _myPriority = MemberRecord.PriorityOf(mySalt);
     private Instant _trimDue;
+    private Influx _influx;
 
     /// <summary>Sum of the hashes of all live records: equal views have equal hashes, whatever the order.</summary>
     public ulong Hash { get; private set; }
@@ -55,6 +56,9 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
 
     /// <summary>Whether it grows so fast that who has to do with whom is not worth much yet.</summary>
     public bool IsGrowingFast => Growth.IsFast(Now, LiveCount);
+
+    /// <summary>Whether it is large and members pour in. All views differ then, and what is worked out of one is out of date at once (ADR 0047).</summary>
+    public bool IsForming => LiveCount > Gossip.Rumors.LargeFlock && _influx.Lasts(Now);
 
     /// <summary>When a boot last spoke to this one, whether or not it was an acquaintance.</summary>
     public Func<ulong, Instant?>? HeardAt { get; init; }
@@ -258,6 +262,7 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
         Hash += block.Enter(slots, arrivals);
         _blocks.Recount(block);
         Growth.Note(Now, LiveCount + 1);
+        _influx.Note(Now, arrivals.Count);
         LiveCount += arrivals.Count;
         ReachableCount += arrivals.Count;
         var ahead = 0;

@@ -1,4 +1,6 @@
+using Crux.Machines.Flock;
 using Crux.Machines.Flock.Codec;
+using Crux.Machines.Flock.Gossip;
 using Crux.Machines.Flock.Keys;
 using Crux.Machines.Flock.Membership;
 
@@ -48,6 +50,23 @@ public sealed class BlobFetchTests
         Assert.Equal(1, node.Machine.WantHost(flock.Now, absent.Address, node.Outbox));
         flock.Run(TimeSpan.FromSeconds(0.5));
         Assert.True(node.Machine.Counters.DatagramsOf((int)MessageKind.WantBlobs) > before);
+    }
+
+    [Fact]
+    public void Who_was_behind_asks_again_as_soon_as_it_has_its_pace_back()
+    {
+        var flock = new TestFlock(1);
+        var state = flock.Start(1).Machine.State;
+        var fetch = new BlobFetch(state, new Mail(state), null!);
+        state.Now = flock.Now;
+        for (var lag = 0; lag < 6; lag++)
+            state.Pace.Note(state.Now += Pace.Tolerance, 2 * Pace.Tolerance);
+        fetch.Tick();
+        state.View.Put(new MemberRecord(TestFlock.AddressOf(200), 1, RecordStatus.Alive, 77), state.Now);
+        Assert.True(fetch.Due > state.Now + (Pace.MaxStretch * BlobFetch.Period));
+
+        state.Pace.Note(state.Now += Pace.CalmAfterWarmUp, TimeSpan.Zero);
+        Assert.True(fetch.Due <= state.Now);
     }
 
     /// <summary>One cookie is good for thousands of introductions, and each with a new bad signature took the time of a check.</summary>

@@ -1,0 +1,91 @@
+using Crux.Machines.Flock;
+using Crux.Machines.Flock.Codec;
+using Crux.Machines.Flock.Gossip;
+using Crux.Machines.Flock.Membership;
+
+namespace Crux.Machines.Tests.Flock;
+
+/// <summary>One node whose view is large and fills. The thousand members in it are made up; who speaks to it is real.</summary>
+public sealed class FormingStories
+{
+    private readonly TestFlock _flock = new(1) { Options = new() };
+    private readonly TestNode _node;
+    private readonly TestNode _fellow;
+    private uint _blocks;
+
+    public FormingStories() => (_node, _fellow) = (_flock.Start(1), _flock.Start(2));
+
+    private FlockState State => _node.Machine.State;
+
+    [Fact]
+    public void A_view_forms_while_it_is_large_and_dozens_come()
+    {
+        Arrive(Rumors.LargeFlock - 1);
+        Assert.False(State.View.IsForming);
+        Arrive(1);
+        Assert.True(State.View.IsForming);
+        _flock.Now += Influx.Window;
+        Arrive(Influx.Many - 1);
+        Assert.False(State.View.IsForming);
+        Arrive(1);
+        Assert.True(State.View.IsForming);
+    }
+
+    [Theory]
+    [InlineData(Rumors.LargeFlock, true)]
+    [InlineData(Rumors.LargeFlock - 1, false)]
+    public void Who_pushes_to_a_view_that_forms_is_taken_in_without_an_introduction(int others, bool isTaken)
+    {
+        Arrive(others);
+        Push();
+        Assert.Equal(isTaken, _node.Machine.Holds(_fellow.Address));
+        Assert.Equal(isTaken ? 0 : 1, _node.Machine.Counters.Rejected(RejectReason.Stranger));
+    }
+
+    [Fact]
+    public void Who_was_evicted_does_not_come_back_that_way()
+    {
+        State.View.Put(_fellow.Machine.State.Me.Record with { Status = RecordStatus.Evicted }, _flock.Now);
+        Arrive(Rumors.LargeFlock);
+        Push();
+        Assert.False(_node.Machine.Holds(_fellow.Address));
+    }
+
+    [Fact]
+    public void The_keys_of_neighbours_are_fetched_when_it_is_over()
+    {
+        Arrive(Rumors.LargeFlock);
+        // Its made-up neighbours are silent, and soon it would need their keys to accuse them.
+        State.AbstainsUntil = Instant.Never;
+        for (var turn = 0; turn < 10; turn++)
+        {
+            Arrive(Influx.Many);
+            _flock.Run(Influx.Window * 3 / 4);
+        }
+        Assert.Equal(0, _node.Machine.Counters.DatagramsOf((int)MessageKind.WantBlobs));
+        _flock.Run(Influx.Window + FlockState.BlobPatience);
+        Assert.NotEqual(0, _node.Machine.Counters.DatagramsOf((int)MessageKind.WantBlobs));
+    }
+
+    private void Arrive(int members)
+    {
+        State.Now = _flock.Now;
+        for (; members > 0; members -= BlockId.Slots)
+        {
+            var block = State.View.BlockFor(BlockId.Of(NetAddress.V4(0x0A00_0000 + (++_blocks << 8), 1)));
+            byte[] slots = [.. Enumerable.Range(0, Math.Min(members, BlockId.Slots)).Select(slot => (byte)slot)];
+            ulong[] salts = [.. slots.Select(slot => Mix.Two(_blocks, slot))];
+            State.View.Enter(block, slots.Aggregate(default(SlotSet), (set, slot) => set.Or(SlotSet.Of(slot))), new Arrivals(block.Id, slots, salts));
+        }
+    }
+
+    private void Push()
+    {
+        var outbox = _fellow.Machine.State.Outbox = new FlockOutbox();
+        var mail = new Mail(_fellow.Machine.State);
+        var message = mail.Write(MessageKind.Gossip);
+        GossipCodec.WriteHead(ref message, []);
+        mail.Send(_node.Address, State.Gate.Salt, message);
+        _node.Machine.Receive(_flock.Now, _fellow.Address, outbox.BytesOf(outbox.Datagrams[0]), _node.Outbox);
+    }
+}
