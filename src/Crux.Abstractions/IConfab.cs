@@ -4,7 +4,7 @@ namespace Crux;
 /// The network as a node sees it: it knows its own address, can guess others, and sends and receives datagrams that may be lost,
 /// repeated or reordered.
 /// </summary>
-/// <remarks>One owner calls it. Nothing here blocks, and nothing here fails because a peer is away.</remarks>
+/// <remarks>One owner calls it. Nothing but waiting blocks, and nothing here fails because a peer is away.</remarks>
 public interface IConfab : IAsyncDisposable
 {
     /// <summary>The largest datagram that fits one Ethernet frame with IPv4 and UDP headers, and so is never fragmented.</summary>
@@ -26,10 +26,13 @@ public interface IConfab : IAsyncDisposable
     bool TryReceive(Span<byte> buffer, out NetAddress from, out int length);
 
     /// <summary>
-    /// Names whom to tell, once and from any thread, when a datagram comes after <see cref="TryReceive"/> has returned false.
-    /// Set before the first receive.
+    /// After <see cref="TryReceive"/> has returned false: waits for a datagram, for <see cref="Wake"/>, or for <paramref name="atMost"/>. May end
+    /// for no reason. The kernel's confab keeps the calling thread meanwhile, so its owner needs one of its own.
     /// </summary>
-    void OnArrival(Action arrived);
+    ValueTask WaitAsync(TimeSpan atMost);
+
+    /// <summary>Ends the owner's waiting, or its next. Safe from any thread, and after the end.</summary>
+    void Wake();
 
     /// <summary>What was sent, received and dropped so far.</summary>
     ConfabCounters Counters { get; }

@@ -4,7 +4,7 @@ namespace Crux.Node.Confab;
 
 /// <summary>UDP over IPv4 or IPv6: the network that a node really has.</summary>
 /// <remarks>
-/// One owner calls it; nothing blocks and nothing is allocated per datagram. The only queues are the kernel's, of fixed size, and
+/// One owner calls it; nothing but waiting blocks, and nothing is allocated per datagram. The only queues are the kernel's, of fixed size, and
 /// what they refuse is counted.
 /// <para>
 /// Two sockets share the node's address and port. A datagram to an address that nobody answers waits in the kernel for its neighbour
@@ -29,11 +29,12 @@ public sealed class UdpConfab : IConfab
 
     private readonly UdpLane _members;
     private readonly UdpLane _guesses;
+    private readonly SocketWatch _watch;
     private long _datagramsSent, _bytesSent, _datagramsReceived, _bytesReceived, _droppedOutbound;
     private bool _guessesFirst;
 
     private UdpConfab(UdpLane members, UdpLane guesses, NetAddress address, IReadOnlyList<AddressRange> neighbourhood) =>
-        (_members, _guesses, Address, Neighbourhood) = (members, guesses, address, neighbourhood);
+        (_members, _guesses, _watch, Address, Neighbourhood) = (members, guesses, new SocketWatch(members.Handle, guesses.Handle), address, neighbourhood);
 
     /// <inheritdoc/>
     public NetAddress Address { get; }
@@ -95,10 +96,12 @@ public sealed class UdpConfab : IConfab
     /// <inheritdoc/>
     public bool TryReceive(Span<byte> buffer, out NetAddress from, out int length)
     {
-        // Turn about, so that neither socket can starve the other. Both are always asked before "none waits", since asking arms the notice.
+        (from, length) = (default, 0);
+        var (forMembers, forGuesses) = _watch.Look();
+        // Turn about, so that neither socket can starve the other.
         _guessesFirst = !_guessesFirst;
-        var (one, other) = _guessesFirst ? (_guesses, _members) : (_members, _guesses);
-        if (!one.TryReceive(buffer, out from, out length) && !other.TryReceive(buffer, out from, out length))
+        var lane = forGuesses && (_guessesFirst || !forMembers) ? _guesses : forMembers ? _members : null;
+        if (lane?.TryReceive(buffer, out from, out length) != true)
             return false;
         Volatile.Write(ref _datagramsReceived, _datagramsReceived + 1);
         Volatile.Write(ref _bytesReceived, _bytesReceived + length);
@@ -106,15 +109,19 @@ public sealed class UdpConfab : IConfab
     }
 
     /// <inheritdoc/>
-    public void OnArrival(Action arrived)
+    public ValueTask WaitAsync(TimeSpan atMost)
     {
-        _members.OnArrival(arrived);
-        _guesses.OnArrival(arrived);
+        _watch.Sleep(atMost);
+        return ValueTask.CompletedTask;
     }
+
+    /// <inheritdoc/>
+    public void Wake() => _watch.Wake();
 
     /// <summary>Closes both sockets at once; nothing is said to anybody.</summary>
     public ValueTask DisposeAsync()
     {
+        _watch.Dispose();
         _members.Dispose();
         _guesses.Dispose();
         return ValueTask.CompletedTask;

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace Crux.Node.Confab;
 
 /// <summary>One non-blocking UDP socket that allocates nothing per datagram.</summary>
-/// <remarks>One owner calls it; only <see cref="OnArrival"/>'s action is called from another thread.</remarks>
+/// <remarks>One owner calls it.</remarks>
 internal sealed class UdpLane : IDisposable
 {
     private const int SolSocket = 1;
@@ -17,11 +17,9 @@ internal sealed class UdpLane : IDisposable
     private const int MaxErrorsInARow = 16;
 
     private readonly Socket _socket;
-    private readonly SocketAsyncEventArgs _peek = new(true);
     private readonly SocketAddress _to;
     private readonly SocketAddress _from;
-    private Action? _arrived;
-    private volatile bool _armed;
+    private int _errorsInARow;
     private volatile bool _closed;
 
     public UdpLane(AddressFamily family, int receiveBufferBytes, int sendBufferBytes)
@@ -31,10 +29,9 @@ internal sealed class UdpLane : IDisposable
         _socket.Blocking = false;
         _socket.ReceiveBufferSize = receiveBufferBytes;
         _socket.SendBufferSize = sendBufferBytes;
-        // A peek of one byte completes when a datagram waits and takes nothing: the read itself stays synchronous, with its address.
-        _peek.SetBuffer(new byte[1]);
-        _peek.Completed += (_, _) => Tell();
     }
+
+    public nint Handle => _socket.Handle;
 
     public ushort Port => (ushort)((IPEndPoint)_socket.LocalEndPoint!).Port;
 
@@ -59,8 +56,6 @@ internal sealed class UdpLane : IDisposable
     /// </summary>
     public void ShareAddress(bool share) => _socket.SetRawSocketOption(SolSocket, SoReuseAddress, BitConverter.GetBytes(share ? 1 : 0));
 
-    public void OnArrival(Action arrived) => _arrived = arrived;
-
     /// <summary>Whether the socket's send buffer has room: half of it, as the kernel counts.</summary>
     public bool HasRoom() => _socket.Poll(0, SelectMode.SelectWrite);
 
@@ -79,58 +74,36 @@ internal sealed class UdpLane : IDisposable
         }
     }
 
+    /// <summary>Reads where <see cref="SocketWatch"/> has seen something; to find nothing costs an exception.</summary>
     public bool TryReceive(Span<byte> buffer, out NetAddress from, out int length)
     {
         (from, length) = (default, 0);
-        for (var errors = 0; !_armed && !_closed;)
+        try
         {
-            try
-            {
-                if (_socket.Poll(0, SelectMode.SelectRead))
-                {
-                    length = _socket.ReceiveFrom(buffer, SocketFlags.None, _from);
-                    from = KernelAddress.Read(_from);
-                    return true;
-                }
-            }
-            catch (SocketException error) when (error.SocketErrorCode == SocketError.MessageSize)
-            {
-                length = buffer.Length;
-                return true;
-            }
-            catch (SocketException nothing) when (nothing.SocketErrorCode == SocketError.WouldBlock)
-            {
-                // What had come has a wrong check sum: the kernel looks at that when it is read, and drops it. No error of this socket, and anybody can send those.
-            }
-            catch (SocketException) when (errors++ < MaxErrorsInARow)
-            {
-                // An ICMP error of an earlier send surfaces here; reading it clears it.
-                continue;
-            }
-            _armed = true;
-            // Set each time: a completed receive leaves the flags of what it received.
-            _peek.SocketFlags = SocketFlags.Peek;
-            if (_socket.ReceiveAsync(_peek))
-                return false;
-            _armed = false;
-            if (_peek.SocketError != SocketError.Success && errors++ >= MaxErrorsInARow)
-                throw new SocketException((int)_peek.SocketError);
+            length = _socket.ReceiveFrom(buffer, SocketFlags.None, _from);
+            (from, _errorsInARow) = (KernelAddress.Read(_from), 0);
+            return true;
         }
-        return false;
+        catch (SocketException error) when (error.SocketErrorCode == SocketError.MessageSize)
+        {
+            length = buffer.Length;
+            return true;
+        }
+        catch (SocketException nothing) when (nothing.SocketErrorCode == SocketError.WouldBlock)
+        {
+            // What had come has a wrong check sum: the kernel looks at that when it is read, and drops it. No error of this socket, and anybody can send those.
+            return false;
+        }
+        catch (SocketException) when (_errorsInARow++ < MaxErrorsInARow)
+        {
+            // An ICMP error of an earlier send surfaces here; reading it clears it.
+            return false;
+        }
     }
 
     public void Dispose()
     {
         _closed = true;
         _socket.Dispose();
-        if (!_armed)
-            _peek.Dispose();
-    }
-
-    private void Tell()
-    {
-        _armed = false;
-        if (!_closed)
-            _arrived?.Invoke();
     }
 }

@@ -37,7 +37,6 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
     private readonly IConfab _confab;
     private readonly MonotonicClock _clock;
     private readonly FlockReporter _reporter;
-    private readonly Alarm _alarm;
     private readonly FlockDisk _disk;
     private readonly Latest<GroupSnapshot> _snapshots;
     private readonly FlockNews _news = new();
@@ -71,8 +70,7 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
         _dueAt = machine.NextDeadline.Ticks;
         _snapshots = new(_published = machine.Snapshot);
         _reporter = new(loggers, machine.Snapshot.Find(machine.Snapshot.Self)?.Name ?? "", confab, machine.Counters, () => _snapshots.Current);
-        _alarm = new(clock.Time);
-        _disk = new(store, clock.Time, _reporter, _alarm.RingElsewhere);
+        _disk = new(store, clock.Time, _reporter, confab.Wake);
     }
 
     private enum Ending
@@ -133,7 +131,7 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
     public Task<T> AskAsync<T>(Func<FlockMachine, Instant, FlockOutbox, T> question)
     {
         var answer = _questions.Ask(question);
-        _alarm.RingElsewhere();
+        _confab.Wake();
         return answer;
     }
 
@@ -156,9 +154,8 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
         if (Interlocked.Exchange(ref _started, 1) != 0)
             return;
         _reporter.Started(Current.Self, _confab.Address, _confab.Neighbourhood, _machine.Neighbourhood.Contacts);
-        _confab.OnArrival(_alarm.Ring);
-        using (ExecutionContext.SuppressFlow())
-            _ = Task.Run(RunAsync);
+        // Not of the pool: there a beat would wait behind handshakes and calls (ADR 0048).
+        new Thread(() => _ = RunAsync()) { Name = "flock", IsBackground = true }.UnsafeStart();
     }
 
     /// <summary>Says goodbye to the others and closes the sockets; they need not find out by silence. Takes some 50 ms, of a voter that the others need 1.5 s at most.</summary>
@@ -176,7 +173,7 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
             _ending = how;
         // One that never started has a loop only to close what it owns.
         Start();
-        _alarm.RingElsewhere();
+        _confab.Wake();
         return _ended.Task;
     }
 
@@ -220,7 +217,7 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
         var due = Instant.Min(_machine.NextDeadline, until);
         Volatile.Write(ref _dueAt, due.Ticks);
         if (drained && answered < FlockQuestions.MaxWaiting)
-            await _alarm.WaitAsync(due - _clock.Now());
+            await _confab.WaitAsync(due - _clock.Now());
     }
 
     // Most of a flock may be switched off at once: who votes stays until the rest can elect without it.
@@ -330,7 +327,7 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
             SendAll();
             var next = _clock.Now() + BetweenGoodbyes;
             for (var now = _clock.Now(); now < next && _ending == Ending.Goodbye; now = _clock.Now())
-                await _alarm.WaitAsync(next - now);
+                await _confab.WaitAsync(next - now);
         }
         if (_ending == Ending.Goodbye)
             Flush();
@@ -342,7 +339,6 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
         await _confab.DisposeAsync();
         await _disk.DisposeAsync();
         _machine.Dispose();
-        _alarm.Dispose();
         if (broken is not null)
             _reporter.LogBroken(broken, Current.Self);
         else if (_ending == Ending.Abort)

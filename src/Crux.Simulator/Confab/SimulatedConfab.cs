@@ -11,9 +11,9 @@ public sealed class SimulatedConfab : IConfab
     private readonly TimeProvider _time;
     private readonly long _origin;
     private readonly ITimer _timer;
+    private readonly Alarm _alarm;
     private readonly Lock _gate = new();
     private readonly PriorityQueue<(NetAddress From, byte[] Bytes), (TimeSpan At, long Order)> _waiting = new();
-    private Action? _arrived;
     private ConfabCounters _counters;
     private long _order;
     private bool _closed;
@@ -21,9 +21,9 @@ public sealed class SimulatedConfab : IConfab
     internal SimulatedConfab(SimulatedNetwork network, TimeProvider time, NetAddress address, IReadOnlyList<AddressRange> neighbourhood)
     {
         (_network, _time, Address, Neighbourhood) = (network, time, address, neighbourhood);
-        _origin = time.GetTimestamp();
+        (_origin, _alarm) = (time.GetTimestamp(), new Alarm(time));
         using (ExecutionContext.SuppressFlow())
-            _timer = time.CreateTimer(static confab => ((SimulatedConfab)confab!)._arrived?.Invoke(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _timer = time.CreateTimer(static alarm => ((Alarm)alarm!).Ring(), _alarm, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <inheritdoc/>
@@ -77,7 +77,11 @@ public sealed class SimulatedConfab : IConfab
     }
 
     /// <inheritdoc/>
-    public void OnArrival(Action arrived) => _arrived = arrived;
+    /// <remarks>The owner goes on within the timer that ends it: a clock that is played forward waits for the work that it brings about.</remarks>
+    public ValueTask WaitAsync(TimeSpan atMost) => _alarm.WaitAsync(atMost);
+
+    /// <inheritdoc/>
+    public void Wake() => _alarm.RingElsewhere();
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
@@ -88,6 +92,7 @@ public sealed class SimulatedConfab : IConfab
             _closed = true;
             _waiting.Clear();
         }
+        _alarm.Dispose();
         return _timer.DisposeAsync();
     }
 

@@ -31,21 +31,40 @@ public sealed class UdpConfabTests
     }
 
     [Fact]
-    public async Task An_arrival_is_told_each_time_that_a_reader_went_away_empty()
+    public async Task An_arrival_ends_the_waiting_each_time()
     {
         await using var alice = Open("127.66.102.1");
         await using var bob = Open("127.66.102.2");
-        using var told = new SemaphoreSlim(0);
-        bob.OnArrival(() => told.Release());
         var buffer = new byte[64];
         for (var round = 0; round < 20; round++)
         {
             Assert.False(bob.TryReceive(buffer, out _, out _));
+            var waiting = WaitForEverAsync(bob);
             alice.Send(bob.Address, "knock"u8, Reach.Proven);
-            Assert.True(await told.WaitAsync(Patience, TestContext.Current.CancellationToken));
+            await waiting;
             Assert.True(bob.TryReceive(buffer, out _, out var length));
             Assert.Equal(5, length);
         }
+    }
+
+    [Fact]
+    public async Task Waking_ends_the_waiting_or_the_next_one_and_no_more()
+    {
+        await using var bob = Open("127.66.111.1");
+        var waiting = WaitForEverAsync(bob);
+        bob.Wake();
+        await waiting;
+
+        bob.Wake();
+        bob.Wake();
+        await WaitForEverAsync(bob);
+
+        // A signal may cut one short, but not all.
+        var pause = TimeSpan.FromMilliseconds(20);
+        var watch = Stopwatch.StartNew();
+        for (var round = 0; round < 5; round++)
+            await bob.WaitAsync(pause);
+        Assert.True(watch.Elapsed >= pause);
     }
 
     [Fact]
@@ -80,23 +99,20 @@ public sealed class UdpConfabTests
     {
         await using var alice = Open("127.66.104.1");
         await using var bob = Open("127.66.104.2");
-        using var told = new AutoResetEvent(false);
-        bob.OnArrival(() => told.Set());
         var buffer = new byte[2048];
-        Rounds(500);
+        await RoundsAsync(500);
         var before = GC.GetTotalAllocatedBytes(precise: true);
-        Rounds(2_000);
+        await RoundsAsync(2_000);
         Assert.InRange((GC.GetTotalAllocatedBytes(precise: true) - before) / 2_000, 0, 8);
 
-        void Rounds(int count)
+        async Task RoundsAsync(int count)
         {
             for (var i = 0; i < count; i++)
             {
-                while (bob.TryReceive(buffer, out _, out _))
-                {
-                }
                 alice.Send(bob.Address, "x"u8, Reach.Proven);
-                Assert.True(told.WaitOne(Patience));
+                bob.Wake();
+                await bob.WaitAsync(Patience);
+                Assert.True(bob.TryReceive(buffer, out _, out _));
             }
         }
     }
@@ -197,25 +213,27 @@ public sealed class UdpConfabTests
     }
 
     [Fact]
-    public async Task A_closed_confab_neither_sends_nor_tells()
+    public async Task A_closed_confab_has_nothing_and_may_be_woken()
     {
         var alice = Open("127.66.109.1");
         Assert.False(alice.TryReceive(new byte[64], out _, out _));
         await alice.DisposeAsync();
+        alice.Wake();
         Assert.False(alice.TryReceive(new byte[64], out _, out _));
     }
 
     private static UdpConfab Open(string address) => UdpConfab.Open(NetAddress.From(IPAddress.Parse(address), 0), []);
 
+    private static Task WaitForEverAsync(UdpConfab confab) =>
+        Task.Run(() => confab.WaitAsync(TimeSpan.MaxValue).AsTask()).WaitAsync(Patience, TestContext.Current.CancellationToken);
+
     private static async Task<(NetAddress From, byte[] Bytes)> ReceiveAsync(UdpConfab confab)
     {
-        using var told = new SemaphoreSlim(0);
-        confab.OnArrival(() => told.Release());
         var buffer = new byte[64];
         NetAddress from;
         int length;
         while (!confab.TryReceive(buffer, out from, out length))
-            Assert.True(await told.WaitAsync(Patience, TestContext.Current.CancellationToken));
+            await WaitForEverAsync(confab);
         return (from, buffer[..length]);
     }
 }

@@ -15,7 +15,9 @@ internal sealed class BrokenConfab : IConfab
 
     public bool TryReceive(Span<byte> buffer, out NetAddress from, out int length) => throw new InvalidOperationException("broken on purpose");
 
-    public void OnArrival(Action arrived)
+    public ValueTask WaitAsync(TimeSpan atMost) => ValueTask.CompletedTask;
+
+    public void Wake()
     {
     }
 

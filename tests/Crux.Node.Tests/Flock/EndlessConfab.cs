@@ -19,7 +19,9 @@ internal sealed class EndlessConfab : IConfab
         return true;
     }
 
-    public void OnArrival(Action arrived)
+    public ValueTask WaitAsync(TimeSpan atMost) => ValueTask.CompletedTask;
+
+    public void Wake()
     {
     }
 

@@ -73,24 +73,24 @@ internal static class HostProcess
     private static async Task<int> ListenAsync(UdpConfab confab)
     {
         await using var own = confab;
-        using var told = new SemaphoreSlim(0);
         using var stop = new CancellationTokenSource();
-        confab.OnArrival(() => told.Release());
         var received = 0;
         var counting = Task.Run(async () =>
         {
             var buffer = new byte[2048];
-            while (true)
+            do
             {
+                await confab.WaitAsync(TimeSpan.FromHours(1));
                 while (confab.TryReceive(buffer, out _, out _))
                     received++;
-                await told.WaitAsync(stop.Token);
             }
+            while (!stop.IsCancellationRequested);
         });
         Console.WriteLine("READY");
         await Console.In.ReadToEndAsync();
         await stop.CancelAsync();
-        await counting.ContinueWith(_ => { }, TaskScheduler.Default);
+        confab.Wake();
+        await counting;
         Console.WriteLine($"RECEIVED {received}");
         return 0;
     }

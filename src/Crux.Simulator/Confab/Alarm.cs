@@ -1,6 +1,6 @@
 using System.Threading.Tasks.Sources;
 
-namespace Crux.Node.Flock;
+namespace Crux.Simulator.Confab;
 
 /// <summary>Wakes one loop: when its time has come, or as soon as anybody rings. Rings while the loop is at work are kept, as one.</summary>
 /// <remarks>One loop waits; any thread rings. Nothing is allocated per wait.</remarks>

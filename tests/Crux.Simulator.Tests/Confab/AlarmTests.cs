@@ -1,6 +1,6 @@
-using Crux.Node.Flock;
+using Crux.Simulator.Confab;
 
-namespace Crux.Node.Tests.Flock;
+namespace Crux.Simulator.Tests.Confab;
 
 public sealed class AlarmTests
 {
