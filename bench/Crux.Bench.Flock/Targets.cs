@@ -15,7 +15,7 @@ internal static class Targets
     /// <summary>Targets that share a scenario share its runs.</summary>
     public static IReadOnlyList<Target> All { get; } =
     [
-        .. Cold("cold-1k", 1000, 1.5, 1_000), .. Cold("cold-1k-loss30", 1000, 3.5, 1_000),
+        .. Cold("cold-1k", 1000, 1.5, 1_000), .. Cold("cold-1k-loss30", 1000, 3.5, 1_000), .. Cold("cold-1k-aes", 20, 1.5, 1_000),
         .. Cold("cold-5k", 100, 2, 5_000), .. Cold("cold-5k-loss30", 100, 5, 5_000),
         .. Cold("cold-10k", 30, 2.5, 10_000), .. Cold("cold-10k-loss30", 30, 6, 10_000), .. Cold("cold-10k-sparse", 30, 6, 10_000),
         Of("fenced leader, 10k", "cold-10k", 30, Counts.Worst, 5, "s", run => run.FencedLeaderSeconds),
