@@ -20,7 +20,7 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
     {
         var text = new StringBuilder()
             .AppendLine("# flock").AppendLine()
-            .AppendLine("The flock's figures in the simulator. Frames carry a hash in the place of AES-GCM, signatures one in the place of ECDSA; every")
+            .AppendLine("The flock's figures in the simulator. Frames carry a hash in the place of AES-GCM, but in cold-1k-aes, and signatures one in the place of ECDSA; every")
             .AppendLine("seed is watched by all invariants for as long as it runs; those of rest (one view, the dead gone, parts merged) speak up after a minute of calm, which")
             .AppendLine("cold starts and crashes of ten thousand end before. Times count from the last boot, or from what was done. p99 and worst are by nearest rank over the")
             .AppendLine("seeds that ran; of fewer than a hundred there is no p99. Crashes, partitions, sick nodes and long rests begin with a settled flock (docs/simulator.md), cold starts don't.").AppendLine()
@@ -30,10 +30,10 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
         var rows = Targets.All.Select(target => RowOf(target, batches[Batch.KeyOf(target.Scenario)])).ToList();
         foreach (var row in rows)
             text.AppendLine(Invariant($"| {row.What} | {row.Promised} | {row.Measured} | {row.Ran} of {row.Wanted} | {row.Broken} | {row.Held} |"));
-        WriteCarried(text);
         WriteSweeps(text);
         var wrong = batches.Values.SelectMany(ledger.Of).Where(run => run.Broken.Count > 0 || run.Failed.Count > 0).ToList();
         WriteWrong(text, wrong);
+        WriteCarried(text);
         text.AppendLine().AppendLine("Again, from where this ended: `bench/flock --budget MINUTES [--only NAME] [--seeds A..B]`; every run is a line of `flock-runs.jsonl`.");
         File.WriteAllText(Path.Combine(folder, "flock.md"), text.ToString());
         File.WriteAllText(Path.Combine(folder, "flock.json"), JsonSerializer.Serialize(new { machine, code = CodeIdentity.OfSources, carried = ledger.Carried, rows, wrong }, Indented) + "\n");
@@ -42,15 +42,14 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
 
     private void WriteCarried(StringBuilder text)
     {
+        if (ledger.Carried.Count == 0)
+            return;
+        text.AppendLine().AppendLine("## Runs of former code").AppendLine()
+            .AppendLine("They count where some of them ran again under later code, with the same trace hash and figures (docs/adr/0030).").AppendLine()
+            .AppendLine("| runs | made under | adopted by | ran again | adopted without a look | came out otherwise, and stayed behind |").AppendLine("|---|---|---|---|---|---|");
         foreach (var carried in ledger.Carried)
-        {
-            text.AppendLine().AppendLine(Invariant($"{carried.Runs} runs were made under code {carried.Carried} and adopted by {carried.Reran ?? "later code"}, under which {carried.Sample.Count} of them ran again, with the"))
-                .AppendLine(Invariant($"same trace hash and figures. {(carried.Unsampled.Count == 0 ? "Every scenario of theirs was among them." : $"Not among them: {string.Join(", ", carried.Unsampled)}.")}{Changed(carried)}"));
-        }
+            text.AppendLine(Invariant($"| {carried.Runs} | {carried.Carried} | {carried.Reran ?? "later code"} | {carried.Sample.Count} | {string.Join(", ", carried.Unsampled)} | {string.Join(", ", carried.Changed ?? [])} |"));
     }
-
-    private static string Changed(CarryOver carried) =>
-        carried.Changed is { Count: > 0 } changed ? $" Other histories came of {string.Join(", ", changed)}: their runs stayed behind." : "";
 
     private void WriteSweeps(StringBuilder text)
     {

@@ -60,9 +60,7 @@ public sealed class ReportTests : IDisposable
     {
         Add([1], run => run with { Code = run.Code.Replace(CodeIdentity.OfSources, "former", StringComparison.Ordinal) });
         Open().Adopt(new CarryOver("former", CodeIdentity.OfSources, 1, ["cold-10k 10000 0.01 seed 1"], [], ["steady 1000 0.01"], "between"), Open().FormerOf(_cold, "former"));
-        var text = Text().ReplaceLineEndings(" ");
-        Assert.Contains("1 runs were made under code former and adopted by between", text, StringComparison.Ordinal);
-        Assert.Contains("Other histories came of steady 1000 0.01: their runs stayed behind.", text, StringComparison.Ordinal);
+        Assert.Contains("| 1 | former | between | 1 |  | steady 1000 0.01 |", Text(), StringComparison.Ordinal);
         Open().Forget([_cold], SeedRange.All);
         Assert.DoesNotContain("adopted by", Text(), StringComparison.Ordinal);
     }
