@@ -15,6 +15,7 @@ internal sealed partial class FlockReporter : IDisposable
     private readonly Meter _meter;
     private readonly Counter<long> _leaderChanges;
     private readonly Counter<long> _viewChanges;
+    private bool _hasKeys;
 
     public FlockReporter(ILoggerFactory loggers, string node, IConfab confab, FlockCounters counters, Func<GroupSnapshot> current)
     {
@@ -31,6 +32,7 @@ internal sealed partial class FlockReporter : IDisposable
 
     public void Report(FlockEvent news)
     {
+        _hasKeys |= news is KeysInUse;
         switch (news)
         {
             case MemberJoined joined:
@@ -55,8 +57,9 @@ internal sealed partial class FlockReporter : IDisposable
             case ViewUnsettled or MemberDoubted:
                 LogDetail(news.Text);
                 break;
-            // Every newcomer speaks before it has the flock's keys, and before all have heard of it.
+            // Every newcomer speaks, and is spoken to, before it has the flock's keys, and before all have heard of it.
             case DatagramRejected { Reason: RejectReason.WrongTier or RejectReason.Stranger }:
+            case DatagramRejected { Reason: RejectReason.UnknownKey } when !_hasKeys:
             case KeysInUse or OrderTaken or FlockSealed:
                 LogNews(news.Text);
                 break;
