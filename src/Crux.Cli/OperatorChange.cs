@@ -17,7 +17,7 @@ internal static class OperatorChange
         var roster = OperatorOrders.RosterOf(reply);
         var made = default(string);
         using var file = new OrderedFile(run.Terminal);
-        UInt128 key;
+        Id128 key;
         if (publicKeyPath is not null)
             key = OperatorRoster.KeyOf(ReadPublic(publicKeyPath));
         else if (roster.Operators.FirstOrDefault(it => it.Name == name) is { } known)

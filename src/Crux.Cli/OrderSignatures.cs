@@ -11,7 +11,7 @@ internal sealed class OrderSignatures : IDisposable
     private readonly P256NodeSigner _signer = new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
     private readonly ReadOnlyMemory<byte> _rootKey;
     private readonly List<OperatorRoster> _rosters;
-    private readonly HashSet<UInt128> _upheld = [];
+    private readonly HashSet<Id128> _upheld = [];
 
     public OrderSignatures(GetAuthorityReply authority) => (_rootKey, _rosters) = (authority.OperatorKey.Memory, [OperatorOrders.RosterOf(authority)]);
 
@@ -31,7 +31,7 @@ internal sealed class OrderSignatures : IDisposable
 
     /// <summary>"root", the name of an operator, or the beginning of a key that nobody here knows.</summary>
     public string NameOf(OperatorOrder order) => order.SignerKey.IsEmpty ? "root"
-        : EntryOf(order, OperatorRole.None)?.Name ?? $"key {OperatorRoster.KeyOf(order.SignerKey.Span).ToString("x32", null)[..8]}";
+        : EntryOf(order, OperatorRole.None)?.Name ?? $"key {OperatorRoster.KeyOf(order.SignerKey.Span).ToString()[..8]}";
 
     /// <summary>Whether the signature holds, and its holder might give the order at some time, or was upheld.</summary>
     public bool IsRight(OperatorOrder order) => order.IsSignedUnder(_rootKey.Span, _signer)

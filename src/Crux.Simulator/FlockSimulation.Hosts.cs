@@ -33,7 +33,7 @@ public sealed partial class FlockSimulation
     }
 
     /// <summary>Adds hosts of a flock that was sealed long ago, all off: to the world's invariants a flock of its own, whoever else has its credentials.</summary>
-    public IReadOnlyList<int> AddSealedNodes(int count, FlockCredentials credentials, INodeSigner operatorKey, UInt128 uuid)
+    public IReadOnlyList<int> AddSealedNodes(int count, FlockCredentials credentials, INodeSigner operatorKey, Id128 uuid)
     {
         var birth = PastSealing.Write(uuid, credentials, operatorKey, operatorKey);
         var added = AddNodes(count, credentials);
@@ -47,7 +47,7 @@ public sealed partial class FlockSimulation
     }
 
     /// <summary>What a node was sealed as; 0 while it is not, or is off.</summary>
-    public UInt128 UuidOf(int node) => _nodes[node].Machine?.Sealing.Uuid ?? 0;
+    public Id128 UuidOf(int node) => _nodes[node].Machine?.Sealing.Uuid ?? 0;
 
     /// <summary>Adds one host, off, at this address, taken or not; returns its index.</summary>
     /// <param name="keyOf">The node whose key it has; another's than its own (the next index) makes it a copy of that one.</param>

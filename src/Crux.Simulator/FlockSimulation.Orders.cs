@@ -13,7 +13,7 @@ public sealed partial class FlockSimulation
         var (host, problem) = (_nodes[node], (string?)null);
         var authority = host.Machine!.Authority;
         var order = OperatorOrder.Sign(
-            kind, authority, new UInt128(_random.NextUInt64(), _random.NextUInt64()), authority.HighestSequence + 1, payload, operatorKey);
+            kind, authority, new Id128(_random.NextUInt64(), _random.NextUInt64()), authority.HighestSequence + 1, payload, operatorKey);
         At(host).Step(host, (machine, now, outbox) => problem = machine.PlaceOrder(now, order.Raw.Span, outbox));
         At(host).TickWhileDue(host);
         return problem;

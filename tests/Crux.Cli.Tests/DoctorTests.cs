@@ -98,7 +98,7 @@ public sealed class DoctorTests
     {
         await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = StaticDesk.Crowded with
         {
-            Foreigners = [new ForeignSighting("main", "prod", (UInt128)uuid, NetAddress.V4(0x0a000009, 23123))],
+            Foreigners = [new ForeignSighting("main", "prod", (Id128)(ulong)uuid, NetAddress.V4(0x0a000009, 23123))],
             Unread = [new UnreadSource(NetAddress.V4(0x0a000008, 23123), 1, RejectReason.Malformed, new Instant(0))],
         });
         Assert.Equal(code, (await node.RunAsync("doctor", "10.0.0.8", "--json")).Json.GetProperty("findings")[0].GetProperty("code").GetString());
@@ -115,7 +115,7 @@ public sealed class DoctorTests
                 Foreigners = [],
                 Unread = [],
                 ReadAt = new Instant(TimeSpan.TicksPerHour),
-                Election = new((UInt128)0x2a5c71d9_00000abc << 64, false, 0, 0, default, []) { UnledSince = new Instant(0) },
+                Election = new(new Id128(0x2a5c71d9_00000abc, 0), false, 0, 0, default, []) { UnledSince = new Instant(0) },
             };
         });
         var finding = Assert.Single((await node.RunAsync("doctor", "--json")).Json.GetProperty("findings").EnumerateArray());
@@ -135,7 +135,7 @@ public sealed class DoctorTests
                 Unread = [],
                 Evicted = new SelfEvicted(TimeSpan.FromSeconds(3)).Text,
                 ReadAt = new Instant(TimeSpan.TicksPerHour),
-                Election = new((UInt128)0x2a5c71d9_00000abc << 64, false, 0, 0, default, []) { UnledSince = new Instant(0) },
+                Election = new(new Id128(0x2a5c71d9_00000abc, 0), false, 0, 0, default, []) { UnledSince = new Instant(0) },
             };
         });
         var finding = Assert.Single((await node.RunAsync("doctor", "--json")).Json.GetProperty("findings").EnumerateArray());

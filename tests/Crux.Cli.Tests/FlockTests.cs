@@ -103,7 +103,7 @@ public sealed class FlockTests
         Assert.Equal(ExitCode.Ok, done.Code);
         Assert.True(done.Json.GetProperty("ordered").GetBoolean());
         Assert.True(done.Json.GetProperty("isNear").GetBoolean());
-        Assert.Equal((OrderKind.Absorb, (UInt128)0x5ea1), (node.Desk.Orders.Single().Kind, node.Desk.Orders.Single().Lineage));
+        Assert.Equal((OrderKind.Absorb, (Id128)0x5ea1), (node.Desk.Orders.Single().Kind, node.Desk.Orders.Single().Lineage));
     }
 
     [Fact]

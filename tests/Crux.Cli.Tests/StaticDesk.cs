@@ -23,7 +23,7 @@ internal sealed class StaticDesk : IOrderDesk, IDisposable
     /// <summary>Of a voter of the flock's lineage whose last lease has 2.4 s left.</summary>
     public static FlockStanding Elected(params NodeId[] voters) => FlockStanding.None with
     {
-        Election = new ElectionReport((UInt128)0x2a5c71d9_00000abc << 64, true, 4, 4, FlockStanding.None.ReadAt + TimeSpan.FromSeconds(2.4),
+        Election = new ElectionReport(new Id128(0x2a5c71d9_00000abc, 0), true, 4, 4, FlockStanding.None.ReadAt + TimeSpan.FromSeconds(2.4),
             [.. voters.Select(id => new VoterReport(id, id.Brief, NetAddress.V4(0x0a000001, 23123), VoterPresence.Here))]),
     };
 

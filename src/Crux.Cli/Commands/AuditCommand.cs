@@ -52,7 +52,7 @@ internal static class AuditCommand
 
     private static AuditOrderJson Read(long takenUnixMs, OperatorOrder? order, OrderSignatures signatures, Dictionary<NodeId, string> names) => order is null
         ? new(Words.At(takenUnixMs), 0, "", "unknown", "an order of another version of crux", "", false, [])
-        : new(Words.At(takenUnixMs), order.Sequence, order.Id.ToString("x32", null), Word(order.Kind), WhatOf(order), signatures.NameOf(order), signatures.IsRight(order),
+        : new(Words.At(takenUnixMs), order.Sequence, order.Id.ToString(), Word(order.Kind), WhatOf(order), signatures.NameOf(order), signatures.IsRight(order),
             NamesNodes(order) ? [.. OrderNodes.Read(order.Payload.Span).Select(id => new OrderedNodeJson(id.ToString(), names.GetValueOrDefault(id, "")))] : []);
 
     private static string Shown(AuditOrderJson order) => order.Nodes.Count == 0 ? order.What

@@ -1,6 +1,4 @@
-using System.Buffers.Binary;
 using System.CommandLine;
-using System.Globalization;
 using Crux.Cli.Json;
 using Crux.Cli.Text;
 using Crux.Machines.Flock.Authority;
@@ -41,20 +39,20 @@ internal static class FlockAbsorbCommand
         return command;
     }
 
-    private static async Task<int> AbsorbAsync(CommandRun run, NodeConnection node, UInt128 into, string key, bool isMeant, CancellationToken cancellationToken)
+    private static async Task<int> AbsorbAsync(CommandRun run, NodeConnection node, Id128 into, string key, bool isMeant, CancellationToken cancellationToken)
     {
         var sealing = await node.Operator.GetSealingAsync(new GetSealingRequest(), node.Within(cancellationToken));
         if (sealing.Uuid.IsEmpty)
             throw new Failure(ExitCode.Refused, "This flock is not sealed: it joins any flock of the same bloc and name as soon as they meet, without an order.");
         var services = await node.Operator.ListServicesAsync(new ListServicesRequest(), node.Within(cancellationToken));
-        var name = into.ToString("x32", CultureInfo.InvariantCulture);
+        var name = into.ToString();
         if (Words.Hex(sealing.Uuid) == name)
             throw new Failure(ExitCode.Refused, "A flock can't be absorbed into itself: run this on a node of the flock that is to end, and name the one that survives.");
         var isNear = sealing.Foreigners.Any(foreigner => !foreigner.Uuid.IsEmpty && Words.Hex(foreigner.Uuid) == name);
         if (isMeant)
         {
             var payload = new byte[16];
-            BinaryPrimitives.WriteUInt128BigEndian(payload, into);
+            into.Write(payload);
             await OperatorOrders.GiveAsync(node, key, OrderKind.Absorb, payload, cancellationToken);
         }
         var answer = new AbsorbJson(isMeant, Words.Hex(sealing.Uuid), name, isNear, sealing.Members, (uint)services.Entries.Count, sealing.Orders);
@@ -76,7 +74,10 @@ internal static class FlockAbsorbCommand
         terminal.Out.WriteLine($"records    the birth record, the secondary keys, and {answer.Orders} operator's orders: lost");
     }
 
-    private static bool TryRead(string text, out UInt128 uuid) =>
-        UInt128.TryParse(text.Replace("-", "", StringComparison.Ordinal), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out uuid)
-        && uuid != 0 && text.Replace("-", "", StringComparison.Ordinal).Length == 32;
+    private static bool TryRead(string text, out Id128 uuid)
+    {
+        var digits = text.Replace("-", "", StringComparison.Ordinal);
+        uuid = digits.Length == 2 * Id128.SizeBytes && digits.All(char.IsAsciiHexDigit) ? Id128.Read(Convert.FromHexString(digits)) : 0;
+        return uuid != 0;
+    }
 }

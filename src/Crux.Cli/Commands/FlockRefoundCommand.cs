@@ -41,7 +41,7 @@ internal static class FlockRefoundCommand
         if (isMeant)
             await OperatorOrders.GiveAsync(node, key, OrderKind.Refound, plan.Payload.Memory, cancellationToken);
         var answer = new RefoundJson(
-            isMeant, terms.Lineage.ToString("x32", CultureInfo.InvariantCulture), terms.FirstTerm,
+            isMeant, terms.Lineage.ToString(), terms.FirstTerm,
             [.. plan.Former.Select(voter => new FormerVoterJson(voter.Name, Words.Hex(voter.NodeId), voter.Address, voter.Presence.ToString().ToLowerInvariant()))],
             [.. terms.VoterIds.Select(id => members.GetValueOrDefault(id, id.ToString()))]);
         run.Answer(() => answer, screen => Write(answer, screen));

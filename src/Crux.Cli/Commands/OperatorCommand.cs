@@ -90,8 +90,8 @@ internal static class OperatorCommand
     {
         var reply = await node.Operator.GetAuthorityAsync(new GetAuthorityRequest(), node.Within(cancellationToken));
         var operators = OperatorOrders.RosterOf(reply).Operators.OrderBy(it => it.Name, StringComparer.Ordinal)
-            .Select(it => new OperatorJson(it.Name, it.Role.ToString().ToLowerInvariant(), it.Key.ToString("x32", null))).ToList();
-        var root = reply.OperatorKey.IsEmpty ? "" : OperatorRoster.KeyOf(reply.OperatorKey.Span).ToString("x32", null);
+            .Select(it => new OperatorJson(it.Name, it.Role.ToString().ToLowerInvariant(), it.Key.ToString())).ToList();
+        var root = reply.OperatorKey.IsEmpty ? "" : OperatorRoster.KeyOf(reply.OperatorKey.Span).ToString();
         run.Answer(
             () => new OperatorsJson(root, operators),
             terminal =>

@@ -59,7 +59,7 @@ internal static class OperatorKeyCommand
         using var key = Make(path);
         key.WritePublic(publicPath);
         run.Answer(
-            () => new OperatorKeyJson(name, path, publicPath, OperatorRoster.KeyOf(key.PublicKey).ToString("x32", null)),
+            () => new OperatorKeyJson(name, path, publicPath, OperatorRoster.KeyOf(key.PublicKey).ToString()),
             terminal =>
             {
                 terminal.Out.WriteLine($"{new Cell(path, Tone.Strong).For(terminal)}");

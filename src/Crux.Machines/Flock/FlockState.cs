@@ -47,7 +47,7 @@ internal sealed class FlockState
     public ReadOnlyMemory<byte> OperatorKey { get; }
 
     /// <summary>The uuid that the flock was sealed under; 0 while it is not sealed.</summary>
-    public UInt128 Uuid { get; set; }
+    public Id128 Uuid { get; set; }
 
     /// <summary>Stands for <see cref="Uuid"/> in introductions; 0 while the flock is not sealed.</summary>
     public ulong SealTag => TagOf(Uuid);
@@ -161,10 +161,10 @@ internal sealed class FlockState
     public bool IsSettled { get; set; }
 
     /// <summary>Eight bytes that stand for a uuid; 0 for none.</summary>
-    public static ulong TagOf(UInt128 uuid) => uuid == 0 ? 0 : Mix.Two((ulong)(uuid >> 64), (ulong)uuid) | 1;
+    public static ulong TagOf(Id128 uuid) => uuid == 0 ? 0 : Mix.Two(uuid.High, uuid.Low) | 1;
 
     /// <summary>Whether a lineage is one that this node may be of: once the flock is sealed, the one that it was sealed as.</summary>
-    public bool MayFollow(UInt128 lineage) => Uuid == 0 || lineage == Uuid;
+    public bool MayFollow(Id128 lineage) => Uuid == 0 || lineage == Uuid;
 
     /// <summary>Whether who shows this tag was sealed as another flock.</summary>
     public bool IsForeign(ulong sealTag) => sealTag != 0 && Uuid != 0 && sealTag != SealTag;

@@ -84,7 +84,7 @@ public sealed class TrustMachine
     }
 
     /// <summary>This node is of the flock with this uuid from now on: what the operator said to the one that it came from holds no more.</summary>
-    public void Enter(UInt128 lineage)
+    public void Enter(Id128 lineage)
     {
         if (Current?.Order.Lineage != lineage)
             Current = null;

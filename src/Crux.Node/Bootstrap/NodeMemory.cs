@@ -18,7 +18,7 @@ namespace Crux.Node.Bootstrap;
 /// <param name="Names">Which local user may be which service.</param>
 /// <param name="History">Where the availability history is kept.</param>
 internal sealed record NodeMemory(
-    IGroupStore Store, UInt128 Lineage, IReadOnlyList<OperatorOrder> Orders, ReadOnlyMemory<byte> OperatorKey, ILocalNames Names, AuditFile Audit, KeyBook? Keys, string? KeysProblem, IHealthJournal History)
+    IGroupStore Store, Id128 Lineage, IReadOnlyList<OperatorOrder> Orders, ReadOnlyMemory<byte> OperatorKey, ILocalNames Names, AuditFile Audit, KeyBook? Keys, string? KeysProblem, IHealthJournal History)
 {
     /// <summary>What of it was damaged, each in a sentence or two. The history tells for itself.</summary>
     public IEnumerable<string> Problems

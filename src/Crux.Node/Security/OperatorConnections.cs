@@ -40,7 +40,7 @@ internal sealed class OperatorConnections : IConnectionListenerFactory, IConnect
     public EndPoint EndPoint => Door;
 
     /// <summary>Has a connection served, and returns when it has ended.</summary>
-    public async Task ServeAsync(ConnectionContext connection, UInt128 key)
+    public async Task ServeAsync(ConnectionContext connection, Id128 key)
     {
         KeepAlive(connection);
         var handed = new HandedConnection(connection, new OperatorSession(key));

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -11,7 +10,6 @@ namespace Crux.Node.Security;
 /// <summary>The operator's own key, P-256: signs what changes trust or intent. It stays with the operator and never goes to a node.</summary>
 public sealed class OperatorKey : IDisposable
 {
-    private const int UInt128Bytes = 16;
 
     private readonly ECDsa _key;
 
@@ -29,11 +27,11 @@ public sealed class OperatorKey : IDisposable
     public OperatorOrder Sign(OrderKind kind, GetAuthorityReply flock, ReadOnlySpan<byte> payload)
     {
         ArgumentNullException.ThrowIfNull(flock);
-        var lineage = flock.Lineage.Length == UInt128Bytes ? BinaryPrimitives.ReadUInt128BigEndian(flock.Lineage.Span) : 0;
+        var lineage = flock.Lineage.Length == Id128.SizeBytes ? Id128.Read(flock.Lineage.Span) : 0;
         var authority = new FlockAuthority(flock.Bloc, flock.Flock, lineage, flock.HighestSequence, flock.OperatorKey.Memory);
         // Two operators on two machines need no agreement: the wall clock keeps their numbers apart, and only the order of numbers ever counts.
         var sequence = Math.Max(authority.HighestSequence + 1, (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        var id = BinaryPrimitives.ReadUInt128BigEndian(RandomNumberGenerator.GetBytes(UInt128Bytes));
+        var id = Id128.Read(RandomNumberGenerator.GetBytes(Id128.SizeBytes));
         return OperatorOrder.Sign(kind, authority, id, sequence, payload, Signer);
     }
 

@@ -36,9 +36,9 @@ internal sealed class PeerTls(NodeIdentity identity, IGroupView view, OperatorBo
     }
 
     /// <summary>What stands for an operator's key, where the certificate is one's; else null.</summary>
-    public UInt128? OperatorOf(X509Certificate2 shown) => OperatorOf(shown, operators);
+    public Id128? OperatorOf(X509Certificate2 shown) => OperatorOf(shown, operators);
 
-    private static UInt128? OperatorOf(X509Certificate2 shown, OperatorBoard operators)
+    private static Id128? OperatorOf(X509Certificate2 shown, OperatorBoard operators)
     {
         try
         {

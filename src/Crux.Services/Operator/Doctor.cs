@@ -178,7 +178,7 @@ internal static class Doctor
         if (stranger.Flock != own[^1])
             return new("wrong-name", true, $"{address} is of flock '{stranger.Flock}', and this node of '{own[^1]}'; secret and bloc are the same.", "If they belong together, start both with the same --flock.");
         return new("foreign-flock", true,
-            $"{address} belongs to the sealed flock {stranger.Uuid:x32}, and this node to {standing.Sealing.Uuid:x32}; secret, bloc and name are the same.",
+            $"{address} belongs to the sealed flock {stranger.Uuid}, and this node to {standing.Sealing.Uuid}; secret, bloc and name are the same.",
             "Separate their networks, or take one into the other: 'crux flock absorb' on a node of the one that is to end.");
     }
 

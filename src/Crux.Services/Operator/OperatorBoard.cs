@@ -7,7 +7,7 @@ namespace Crux.Services.Operator;
 /// <remarks>Thread-safe.</remarks>
 public sealed class OperatorBoard(ReadOnlyMemory<byte> rootKey)
 {
-    private readonly UInt128? _root = rootKey.IsEmpty ? null : OperatorRoster.KeyOf(rootKey.Span);
+    private readonly Id128? _root = rootKey.IsEmpty ? null : OperatorRoster.KeyOf(rootKey.Span);
     private volatile OperatorRoster _roster = OperatorRoster.Empty;
 
     /// <summary>Raised after every change.</summary>
@@ -27,13 +27,13 @@ public sealed class OperatorBoard(ReadOnlyMemory<byte> rootKey)
     }
 
     /// <summary>What the holder of a key may do; <see cref="OperatorRole.None"/> for a stranger's.</summary>
-    public OperatorRole RoleOf(UInt128 key) => key == _root ? OperatorRole.Root : _roster.Find(key)?.Role ?? OperatorRole.None;
+    public OperatorRole RoleOf(Id128 key) => key == _root ? OperatorRole.Root : _roster.Find(key)?.Role ?? OperatorRole.None;
 
     /// <summary>What the holder of a key is called.</summary>
-    public string NameOf(UInt128 key) => key == _root ? "root" : _roster.Find(key)?.Name ?? key.ToString("x32", null)[..8];
+    public string NameOf(Id128 key) => key == _root ? "root" : _roster.Find(key)?.Name ?? key.ToString()[..8];
 
     /// <summary>What stands for the key that a certificate shows.</summary>
-    public static UInt128 KeyOf(X509Certificate2 certificate)
+    public static Id128 KeyOf(X509Certificate2 certificate)
     {
         ArgumentNullException.ThrowIfNull(certificate);
         return OperatorRoster.KeyOf(certificate.PublicKey.ExportSubjectPublicKeyInfo());

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
 using Google.Protobuf;
@@ -177,7 +176,7 @@ internal sealed class OperatorService(
         {
             Bloc = authority.Bloc,
             Flock = authority.Flock,
-            Lineage = authority.Lineage == 0 ? ByteString.Empty : ByteString.CopyFrom(Convert.FromHexString(authority.Lineage.ToString("x32", CultureInfo.InvariantCulture))),
+            Lineage = authority.Lineage == 0 ? ByteString.Empty : ByteString.CopyFrom(Convert.FromHexString(authority.Lineage.ToString())),
             HighestSequence = authority.HighestSequence,
             OperatorKey = ByteString.CopyFrom(authority.OperatorKey.Span),
             Roster = ByteString.CopyFrom(authority.Roster.ToPayload()),

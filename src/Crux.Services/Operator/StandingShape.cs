@@ -1,4 +1,3 @@
-using System.Globalization;
 using Crux.Protos;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
@@ -41,7 +40,7 @@ internal static class StandingShape
     {
         reply.LeaderFenced = view.Grade == LeaderGrade.Fenced;
         // Of a lineage that the view has left, or not come to yet, nothing is told.
-        if (reply.LeaderFenced && standing.Election is { } election && (ulong)(election.Lineage >> 64) == view.Token.Lineage)
+        if (reply.LeaderFenced && standing.Election is { } election && election.Lineage.High == view.Token.Lineage)
         {
             reply.Voters.Add(election.Voters.Select(voter => view.Find(voter.Id)?.Name ?? voter.Name).Order(StringComparer.Ordinal));
             if (view.Leader == view.Self)
@@ -72,11 +71,11 @@ internal static class StandingShape
         foreach (var problem in standing.NotWritten)
             yield return $"{problem} See 'crux doctor'.";
         foreach (var foreigner in standing.ForeignersIn(view))
-            yield return $"Another flock of the same secret is near, at {foreigner.At}: {foreigner.Bloc}/{foreigner.Flock}{(foreigner.Uuid == 0 ? "" : $", sealed as {foreigner.Uuid:x32}")}. See 'crux doctor'.";
+            yield return $"Another flock of the same secret is near, at {foreigner.At}: {foreigner.Bloc}/{foreigner.Flock}{(foreigner.Uuid == 0 ? "" : $", sealed as {foreigner.Uuid}")}. See 'crux doctor'.";
         if (standing.Sealing.WaitsFor.Length > 0)
             yield return $"An order to seal this flock waits: {standing.Sealing.WaitsFor}. See 'crux flock show'.";
         if (standing.Sealing.AbsorbedInto != 0)
-            yield return $"This flock of {view.Members.Length} is to go into {standing.Sealing.AbsorbedInto:x32}, and has not met it. See 'crux flock show'.";
+            yield return $"This flock of {view.Members.Length} is to go into {standing.Sealing.AbsorbedInto}, and has not met it. See 'crux flock show'.";
     }
 
     public static IEnumerable<VoterInfo> Voters(FlockStanding standing) => standing.Election is not { } election ? [] : election.Voters.Select(voter => new VoterInfo
@@ -97,5 +96,5 @@ internal static class StandingShape
 
     public static string Word(ProbeOutcome outcome) => outcome.ToString().ToLowerInvariant();
 
-    public static ByteString Bytes(UInt128 uuid) => uuid == 0 ? ByteString.Empty : ByteString.CopyFrom(Convert.FromHexString(uuid.ToString("x32", CultureInfo.InvariantCulture)));
+    public static ByteString Bytes(Id128 uuid) => uuid == 0 ? ByteString.Empty : ByteString.CopyFrom(Convert.FromHexString(uuid.ToString()));
 }

@@ -17,7 +17,7 @@ internal static class VoterShortage
             return null;
         if (election.Voters.IsEmpty)
         {
-            return new("no-voters", true, $"No leader is elected any more: none of the voters of lineage {election.Lineage:x32} is heard of here.",
+            return new("no-voters", true, $"No leader is elected any more: none of the voters of lineage {election.Lineage} is heard of here.",
                 $"Start the machines that voted; this node was started after they were lost, and can't name them. If they are lost for good: {Refound}.");
         }
         var missing = election.Voters.Where(voter => voter.Presence != VoterPresence.Here).ToList();

@@ -11,7 +11,7 @@ public sealed class AuditTrail
 
     private readonly Lock _gate = new();
     private readonly Queue<TakenOrder> _taken;
-    private readonly HashSet<UInt128> _known;
+    private readonly HashSet<Id128> _known;
     private readonly Queue<TakenOrder> _unkept = new();
     private readonly Action<TakenOrder> _keep;
     private readonly string? _damage;

@@ -61,7 +61,7 @@ public sealed class TrustDriver : IAsyncDisposable
     /// <param name="loggers">Takes category <c>Crux.Trust</c>.</param>
     /// <exception cref="GroupStoreException">What the store has is damaged, or is not signed by the flock's operator; the message says what to do.</exception>
     public TrustDriver(
-        IGroupStore store, UInt128 lineage, IReadOnlyList<OperatorOrder> remembered, ReadOnlyMemory<byte> operatorKey, INodeSigner signer, IOrderDesk desk, IPeers peers, IGroupView view,
+        IGroupStore store, Id128 lineage, IReadOnlyList<OperatorOrder> remembered, ReadOnlyMemory<byte> operatorKey, INodeSigner signer, IOrderDesk desk, IPeers peers, IGroupView view,
         RuleBoard board, MonotonicClock clock, ILoggerFactory loggers)
     {
         (_store, _desk, _peers, _view, Board, _clock) = (store, desk, peers, view, board, clock);
@@ -91,7 +91,7 @@ public sealed class TrustDriver : IAsyncDisposable
         order.Kind == OrderKind.Rules ? HearAsync(now => _machine.Learn(now, order, _outbox), cancellationToken) : Task.CompletedTask;
 
     /// <summary>This node is of the flock with this uuid from now on; rules of another one hold no more.</summary>
-    public Task EnterAsync(UInt128 lineage, CancellationToken cancellationToken) => HearAsync(_ => _machine.Enter(lineage), cancellationToken);
+    public Task EnterAsync(Id128 lineage, CancellationToken cancellationToken) => HearAsync(_ => _machine.Enter(lineage), cancellationToken);
 
     /// <summary>Takes a set of rules and the operator's order for it, and gives the order to the flock.</summary>
     /// <returns>Why not, and what to do; null where it is taken.</returns>

@@ -8,7 +8,7 @@ namespace Crux.Simulator.Invariants;
 /// </summary>
 internal sealed class LeaderInvariants
 {
-    private readonly Dictionary<(UInt128 Lineage, ulong Term), NodeId> _elected = [];
+    private readonly Dictionary<(Id128 Lineage, ulong Term), NodeId> _elected = [];
 
     // Who holds a lease, as far as the history was told. Whoever stands still acts on nothing, and looks at its lease before it does again.
     private readonly List<(SimulatedNode Node, Fence Fence)> _holders = [];

@@ -4,7 +4,7 @@ namespace Crux.Simulator.Invariants;
 internal sealed class NodeView
 {
     private readonly Dictionary<NetAddress, (uint Incarnation, Instant Until)> _ended = [];
-    private readonly Dictionary<UInt128, ulong> _terms = [];
+    private readonly Dictionary<Id128, ulong> _terms = [];
 
     /// <summary>Whether it knows of any end.</summary>
     public bool SawEnds => _ended.Count > 0;
@@ -24,7 +24,7 @@ internal sealed class NodeView
     }
 
     /// <summary>Notes that it follows a leader of this term; false where it followed one of a higher.</summary>
-    public bool Follows(UInt128 lineage, ulong term)
+    public bool Follows(Id128 lineage, ulong term)
     {
         if (_terms.GetValueOrDefault(lineage) > term)
             return false;

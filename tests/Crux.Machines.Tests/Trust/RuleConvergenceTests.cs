@@ -66,7 +66,7 @@ public sealed class RuleConvergenceTests : IDisposable
         if (before.With([change], out _) is not { } after)
             return;
         var sequence = node.Known.Select(order => order.Sequence).DefaultIfEmpty().Max() + 1;
-        var order = OperatorOrder.Sign(OrderKind.Rules, Flock, (UInt128)random.NextInt64(), sequence, RuleOrder.Write(before, after, random.Next(2) == 0 ? [change] : []), _operator);
+        var order = OperatorOrder.Sign(OrderKind.Rules, Flock, (Id128)(ulong)random.NextInt64(), sequence, RuleOrder.Write(before, after, random.Next(2) == 0 ? [change] : []), _operator);
         if (node.Machine.Offer(_now, SignedRules.Join(order, after)!, OperatorRoster.Empty) is not null)
             return;
         _orders.Add(order);

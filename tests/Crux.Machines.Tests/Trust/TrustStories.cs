@@ -90,7 +90,7 @@ public sealed class TrustStories : IDisposable
         Assert.Equal(first.Rules, machine.Current!.Rules.Rules);
         Assert.NotNull(machine.Wanted);
 
-        machine.Enter(Flock.Lineage + 1);
+        machine.Enter(Flock.Lineage with { Low = Flock.Lineage.Low + 1 });
 
         Assert.Equal((null, null, Instant.Never), (machine.Current, machine.Wanted, machine.NextDeadline));
     }

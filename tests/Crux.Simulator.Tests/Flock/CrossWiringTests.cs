@@ -47,7 +47,7 @@ public sealed class CrossWiringTests
             world.Run(TimeSpan.FromSeconds(20));
             world.Heal();
             Until(world, () => world.Unrest(), TimeSpan.FromSeconds(60));
-            Assert.All(Enumerable.Range(0, 40), node => Assert.Equal((UInt128)7, world.UuidOf(node)));
+            Assert.All(Enumerable.Range(0, 40), node => Assert.Equal((Id128)7, world.UuidOf(node)));
         }
     }
 
@@ -87,7 +87,7 @@ public sealed class CrossWiringTests
         world.Run(TimeSpan.FromSeconds(5));
         for (var node = 0; node < 2 * each; node++)
         {
-            Assert.Equal((UInt128)(node < each ? 7 : 8), world.UuidOf(node));
+            Assert.Equal((Id128)(ulong)(node < each ? 7 : 8), world.UuidOf(node));
             Assert.Equal(each, world.DigestOf(node)!.Value.Size);
         }
         return took;
@@ -97,7 +97,7 @@ public sealed class CrossWiringTests
     private static FlockSimulation World(ulong seed, int nodes) =>
         new(new SimulationOptions { Seed = seed, Addresses = (uint)(2 * nodes), Network = new() { Loss = 0.01 } });
 
-    private static void Sealed(FlockSimulation world, int nodes, UInt128 uuid)
+    private static void Sealed(FlockSimulation world, int nodes, Id128 uuid)
     {
         var boss = new SimulatedSigner(0xb055);
         var shared = Scenario.Credentials("alpha", "lab", 1);

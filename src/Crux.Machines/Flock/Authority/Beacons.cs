@@ -41,7 +41,7 @@ internal sealed class Beacons : IDisposable
     public int Write(ReadOnlySpan<byte> frame, Span<byte> target)
     {
         var writer = new WireWriter(target);
-        writer.UInt128(_state.Uuid);
+        writer.Id128(_state.Uuid);
         writer.Text(_state.Bloc);
         writer.Text(_state.Flock);
         var text = writer.Length;
@@ -69,7 +69,7 @@ internal sealed class Beacons : IDisposable
         if (!cipher.TryOpen(nonce, datagram[..FrameHeader.SizeBytes], beacon[..text.Length], beacon.Slice(text.Length, IFrameCipher.TagBytes), text))
             return null;
         var reader = new WireReader(text);
-        var sighting = new ForeignSighting(Uuid: reader.UInt128(), Bloc: reader.Text(NameRules.MaxLength), Flock: reader.Text(NameRules.MaxLength), At: from);
+        var sighting = new ForeignSighting(Uuid: reader.Id128(), Bloc: reader.Text(NameRules.MaxLength), Flock: reader.Text(NameRules.MaxLength), At: from);
         return !reader.Failed && reader.AtEnd && NameRules.Holds(sighting.Bloc) && NameRules.Holds(sighting.Flock) ? sighting : null;
     }
 

@@ -27,7 +27,7 @@ internal sealed class BirthRecord
     public byte[] Raw { get; }
 
     /// <summary>The lineage that became the flock's uuid; never 0.</summary>
-    public required UInt128 Uuid { get; init; }
+    public required Id128 Uuid { get; init; }
 
     /// <summary>The operator's order to seal.</summary>
     public required OperatorOrder Order { get; init; }
@@ -44,12 +44,12 @@ internal sealed class BirthRecord
     private static ReadOnlySpan<byte> Context => "crux birth v1\0"u8;
 
     /// <summary>Writes the record as this node, which leads.</summary>
-    public static BirthRecord Sign(UInt128 uuid, OperatorOrder order, ReadOnlySpan<byte> operatorKey, IReadOnlyList<NodeId> keepers, INodeSigner signer)
+    public static BirthRecord Sign(Id128 uuid, OperatorOrder order, ReadOnlySpan<byte> operatorKey, IReadOnlyList<NodeId> keepers, INodeSigner signer)
     {
         Span<byte> buffer = stackalloc byte[MaxBytes];
         var writer = new WireWriter(buffer);
         writer.Byte(Form);
-        writer.UInt128(uuid);
+        writer.Id128(uuid);
         writer.UInt16((ushort)order.Raw.Length);
         writer.Bytes(order.Raw.Span);
         writer.Byte((byte)operatorKey.Length);
@@ -73,7 +73,7 @@ internal sealed class BirthRecord
             return false;
         var reader = new WireReader(raw[..^INodeSigner.SignatureBytes]);
         var form = reader.Byte();
-        var uuid = reader.UInt128();
+        var uuid = reader.Id128();
         var order = reader.Take(reader.UInt16());
         var operatorKey = reader.Take(reader.Byte());
         var keepers = new NodeId[Math.Min(reader.Byte(), (byte)(MaxKeepers + 1))];

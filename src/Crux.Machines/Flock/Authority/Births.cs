@@ -290,7 +290,7 @@ internal sealed class Births
     private string? FindProblemWithSealing(OperatorOrder order)
     {
         if (_state.Uuid != 0)
-            return $"The flock is sealed already, as {_state.Uuid:x32}.";
+            return $"The flock is sealed already, as {_state.Uuid}.";
         return SealTerms.TryRead(order.Payload.Span, out _) ? null : "The order to seal makes no sense: it was made by another version of crux. Compare 'crux --version' with 'fulcrum --version'.";
     }
 
@@ -303,7 +303,7 @@ internal sealed class Births
         return TargetOf(order) == _state.Uuid ? "A flock can't be absorbed into itself: name the uuid of the one that survives, as its 'crux status' shows it." : null;
     }
 
-    private static UInt128 TargetOf(OperatorOrder order) => new WireReader(order.Payload.Span).UInt128();
+    private static Id128 TargetOf(OperatorOrder order) => new WireReader(order.Payload.Span).Id128();
 
     // Unsealed again, but for one flock only: the one that the operator named.
     private void Release(OperatorOrder order)

@@ -6,7 +6,7 @@ namespace Crux.Machines.Flock.Authority;
 /// <param name="Lineage">Its uuid; 0 where it is not sealed.</param>
 /// <param name="HighestSequence">The highest that this node has seen.</param>
 /// <param name="OperatorKey">The root key, public half; empty where this node knows none and takes no orders.</param>
-public sealed record FlockAuthority(string Bloc, string Flock, UInt128 Lineage, ulong HighestSequence, ReadOnlyMemory<byte> OperatorKey)
+public sealed record FlockAuthority(string Bloc, string Flock, Id128 Lineage, ulong HighestSequence, ReadOnlyMemory<byte> OperatorKey)
 {
     /// <summary>Who may give orders beside the root key.</summary>
     public OperatorRoster Roster { get; init; } = OperatorRoster.Empty;

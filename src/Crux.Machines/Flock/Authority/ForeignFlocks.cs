@@ -44,7 +44,7 @@ internal sealed class ForeignFlocks(FlockState state, Mail mail, Beacons beacons
     /// <summary>What a member met.</summary>
     public bool OnForeign(ref WireReader reader)
     {
-        var sighting = new ForeignSighting(At: reader.Address(), Uuid: reader.UInt128(), Bloc: reader.Text(NameRules.MaxLength), Flock: reader.Text(NameRules.MaxLength));
+        var sighting = new ForeignSighting(At: reader.Address(), Uuid: reader.Id128(), Bloc: reader.Text(NameRules.MaxLength), Flock: reader.Text(NameRules.MaxLength));
         if (reader.Failed || !reader.AtEnd || !NameRules.Holds(sighting.Bloc) || !NameRules.Holds(sighting.Flock))
             return false;
         Learn(sighting);
@@ -66,7 +66,7 @@ internal sealed class ForeignFlocks(FlockState state, Mail mail, Beacons beacons
                     continue;
                 var message = mail.Write(MessageKind.Foreign);
                 message.Address(flock.At);
-                message.UInt128(flock.Uuid);
+                message.Id128(flock.Uuid);
                 message.Text(flock.Bloc);
                 message.Text(flock.Flock);
                 mail.Send(peer, message);

@@ -5,7 +5,7 @@ namespace Crux.Machines.Flock.Authority;
 /// <param name="Flock">Its name.</param>
 /// <param name="Uuid">What it was sealed under; 0 where it is not sealed.</param>
 /// <param name="At">Where one of its nodes was met last.</param>
-public sealed record ForeignSighting(string Bloc, string Flock, UInt128 Uuid, NetAddress At)
+public sealed record ForeignSighting(string Bloc, string Flock, Id128 Uuid, NetAddress At)
 {
     /// <summary>Whether both are sightings of the same flock.</summary>
     internal bool IsSameFlock(ForeignSighting other) => Uuid == other.Uuid && Flock == other.Flock && Bloc == other.Bloc;

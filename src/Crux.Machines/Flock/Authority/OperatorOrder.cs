@@ -43,15 +43,15 @@ public sealed class OperatorOrder
     public required string Flock { get; init; }
 
     /// <summary>The uuid of the sealed flock that is to do it; 0 where it is not sealed.</summary>
-    public required UInt128 Lineage { get; init; }
+    public required Id128 Lineage { get; init; }
 
     /// <summary>Random: tells apart two orders of one operator that say the same. Who signs chooses it, so others are told apart by <see cref="Fingerprint"/>.</summary>
-    public required UInt128 Id { get; init; }
+    public required Id128 Id { get; init; }
 
     /// <summary>
     /// The first 16 bytes of the SHA-256 of all that was signed: tells this order from every other. The signature is left out, for of a good one anybody can make another that is good.
     /// </summary>
-    public UInt128 Fingerprint { get; }
+    public Id128 Fingerprint { get; }
 
     /// <summary>Grows from order to order; one that is lower than what a node has already forgotten is too old.</summary>
     public required ulong Sequence { get; init; }
@@ -69,7 +69,7 @@ public sealed class OperatorOrder
     public ReadOnlyMemory<byte> SignerKey => _signerKey;
 
     /// <summary>The first 16 bytes of the SHA-256 of the order as it travels: nobody can make two that share it.</summary>
-    public UInt128 Digest { get; }
+    public Id128 Digest { get; }
 
     /// <summary>The order as it travels, signature included.</summary>
     public ReadOnlyMemory<byte> Raw => _raw;
@@ -84,7 +84,7 @@ public sealed class OperatorOrder
     /// <param name="payload">At most <see cref="MaxPayloadBytes"/>.</param>
     /// <param name="signer">The operator's key: the root key, or that of a further operator.</param>
     /// <exception cref="ArgumentException">The payload is too long, or a name breaks the rules.</exception>
-    public static OperatorOrder Sign(OrderKind kind, FlockAuthority flock, UInt128 id, ulong sequence, ReadOnlySpan<byte> payload, INodeSigner signer)
+    public static OperatorOrder Sign(OrderKind kind, FlockAuthority flock, Id128 id, ulong sequence, ReadOnlySpan<byte> payload, INodeSigner signer)
     {
         ArgumentNullException.ThrowIfNull(flock);
         ArgumentNullException.ThrowIfNull(signer);
@@ -97,8 +97,8 @@ public sealed class OperatorOrder
         writer.Byte((byte)kind);
         writer.Text(flock.Bloc);
         writer.Text(flock.Flock);
-        writer.UInt128(flock.Lineage);
-        writer.UInt128(id);
+        writer.Id128(flock.Lineage);
+        writer.Id128(id);
         writer.UInt64(sequence);
         writer.UInt16((ushort)payload.Length);
         writer.Bytes(payload);
@@ -123,7 +123,7 @@ public sealed class OperatorOrder
         var form = reader.Byte();
         var kind = (OrderKind)reader.Byte();
         var (bloc, flock) = (reader.Text(NameRules.MaxLength), reader.Text(NameRules.MaxLength));
-        var (lineage, id, sequence) = (reader.UInt128(), reader.UInt128(), reader.UInt64());
+        var (lineage, id, sequence) = (reader.Id128(), reader.Id128(), reader.UInt64());
         var payload = reader.Take(reader.UInt16());
         var signerKey = form == FormOfOther ? reader.Take(reader.Byte()) : default;
         if (reader.Failed || !reader.AtEnd || form is not (FormOfRoot or FormOfOther) || (form == FormOfOther && signerKey.Length is 0 or > MaxSignerKeyBytes) || kind == OrderKind.None || payload.Length > MaxPayloadBytes

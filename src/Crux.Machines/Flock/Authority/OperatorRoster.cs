@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
@@ -30,11 +29,11 @@ public sealed class OperatorRoster
     public ImmutableArray<OperatorEntry> Operators { get; }
 
     /// <summary>What stands for a public key: the first 16 bytes of the SHA-256 of its SubjectPublicKeyInfo, as in a node's id.</summary>
-    public static UInt128 KeyOf(ReadOnlySpan<byte> publicKey)
+    public static Id128 KeyOf(ReadOnlySpan<byte> publicKey)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(publicKey, hash);
-        return BinaryPrimitives.ReadUInt128BigEndian(hash);
+        return Id128.Read(hash);
     }
 
     /// <summary>The role that an order of some kind takes.</summary>
@@ -54,7 +53,7 @@ public sealed class OperatorRoster
     }
 
     /// <summary>The operator with this key; null where it is none.</summary>
-    public OperatorEntry? Find(UInt128 key)
+    public OperatorEntry? Find(Id128 key)
     {
         foreach (var entry in Operators)
         {
@@ -91,7 +90,7 @@ public sealed class OperatorRoster
         writer.Byte((byte)Operators.Length);
         foreach (var entry in Operators)
         {
-            writer.UInt128(entry.Key);
+            writer.Id128(entry.Key);
             writer.Byte((byte)entry.Role);
             writer.Text(entry.Name);
         }
@@ -107,7 +106,7 @@ public sealed class OperatorRoster
         var entries = new List<OperatorEntry>();
         for (var left = reader.Byte(); left > 0 && !reader.Failed; left--)
         {
-            var (key, role, name) = (reader.UInt128(), (OperatorRole)reader.Byte(), reader.Text(MaxNameLength));
+            var (key, role, name) = (reader.Id128(), (OperatorRole)reader.Byte(), reader.Text(MaxNameLength));
             if (role is < OperatorRole.View or > OperatorRole.Trust || !NameRules.Holds(name) || entries.Exists(it => it.Key >= key || it.Name == name))
                 reader.Fail();
             entries.Add(new(name, key, role));

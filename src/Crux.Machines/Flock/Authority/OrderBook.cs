@@ -43,7 +43,7 @@ internal sealed class OrderBook
     private readonly FlockState _state;
     private readonly List<OperatorOrder> _orders = [];
     private readonly SortedDictionary<OrderKind, OrderDuty> _duties = [];
-    private readonly HashSet<UInt128> _upheld = [];
+    private readonly HashSet<Id128> _upheld = [];
     private ulong _floor;
     private ulong _sealedBy;
 
@@ -95,7 +95,7 @@ internal sealed class OrderBook
         if (_state.OperatorKey.IsEmpty)
             return "This node's flock file names no operator, so it takes no orders. Copy the flock file that 'crux secret new' made.";
         if (!IsForUs(order))
-            return $"The order is for {order.Bloc}/{order.Flock}{(order.Lineage == 0 ? "" : $" ({order.Lineage:x32})")}, and this node is of another flock. Run the command on a node of that flock.";
+            return $"The order is for {order.Bloc}/{order.Flock}{(order.Lineage == 0 ? "" : $" ({order.Lineage})")}, and this node is of another flock. Run the command on a node of that flock.";
         if (Roster.RoleOf(order) == OperatorRole.None || order.IsSignedRight(_state) != true)
             return "The order is not signed by this flock's operator, nor by one that 'crux operator list' shows. Use the NAME.operator file that 'crux secret new' made together with this flock's NAME.flock.";
         if (!IsByRight(order))
@@ -160,12 +160,12 @@ internal sealed class OrderBook
 
     private bool IsForUs(OperatorOrder order) => order.Flock == _state.Flock && order.Bloc == _state.Bloc && IsFor(order, _state.Uuid);
 
-    private static bool IsFor(OperatorOrder order, UInt128 uuid) => order.Lineage == uuid || (order.Lineage == 0 && OutlivesSealing(order, uuid));
+    private static bool IsFor(OperatorOrder order, Id128 uuid) => order.Lineage == uuid || (order.Lineage == 0 && OutlivesSealing(order, uuid));
 
     // Keys that were turned before the flock was sealed are turned: who had never heard of that order would wait for them for ever, and give them to nobody.
     // A refounding names its lineage in what it says, and binds the former voters afterwards as well: they may have been away all the while, and a
     // majority of them would elect. Whom to trust is said to sealed flocks only.
-    private static bool OutlivesSealing(OperatorOrder order, UInt128 uuid) =>
+    private static bool OutlivesSealing(OperatorOrder order, Id128 uuid) =>
         order.Kind is OrderKind.RotateKeys or OrderKind.ReplaceSecret or OrderKind.Exclude
         || (order.Kind == OrderKind.Refound && RefoundTerms.TryRead(order.Payload.Span)?.Lineage == uuid);
 
@@ -295,5 +295,5 @@ internal sealed class OrderBook
     private static string Word(OperatorRole role) => role == OperatorRole.Root ? "the root key" : $"'{role.ToString().ToLowerInvariant()}'";
 
     /// <summary>Eight bytes that stand for an order where two books are compared.</summary>
-    public static ulong NameOf(OperatorOrder order) => Mix.Two((ulong)(order.Fingerprint >> 64), (ulong)order.Fingerprint);
+    public static ulong NameOf(OperatorOrder order) => Mix.Two(order.Fingerprint.High, order.Fingerprint.Low);
 }

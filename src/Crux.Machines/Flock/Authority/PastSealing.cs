@@ -11,7 +11,7 @@ public static class PastSealing
     /// <param name="credentials">Whose it is.</param>
     /// <param name="operatorKey">The operator, whose public key the credentials carry.</param>
     /// <param name="leader">Who led then.</param>
-    public static ReadOnlyMemory<byte> Write(UInt128 uuid, FlockCredentials credentials, INodeSigner operatorKey, INodeSigner leader)
+    public static ReadOnlyMemory<byte> Write(Id128 uuid, FlockCredentials credentials, INodeSigner operatorKey, INodeSigner leader)
     {
         ArgumentNullException.ThrowIfNull(credentials);
         ArgumentNullException.ThrowIfNull(operatorKey);

@@ -10,10 +10,10 @@ namespace Crux.Machines.Flock.Authority;
 /// </summary>
 public sealed class RefoundTerms
 {
-    private RefoundTerms(UInt128 lineage, ulong firstTerm, ImmutableArray<Voter> voters) => (Lineage, FirstTerm, Voters) = (lineage, firstTerm, voters);
+    private RefoundTerms(Id128 lineage, ulong firstTerm, ImmutableArray<Voter> voters) => (Lineage, FirstTerm, Voters) = (lineage, firstTerm, voters);
 
     /// <summary>The lineage that goes on under other voters.</summary>
-    public UInt128 Lineage { get; }
+    public Id128 Lineage { get; }
 
     /// <summary>Leaders that the former voters elect stay below it, and are refused.</summary>
     public ulong FirstTerm { get; }
@@ -24,7 +24,7 @@ public sealed class RefoundTerms
     internal ImmutableArray<Voter> Voters { get; }
 
     /// <summary>Terms that name these voters and where they are.</summary>
-    public static RefoundTerms Of(UInt128 lineage, ulong firstTerm, IEnumerable<(NodeId Id, NetAddress Address)> voters) =>
+    public static RefoundTerms Of(Id128 lineage, ulong firstTerm, IEnumerable<(NodeId Id, NetAddress Address)> voters) =>
         new(lineage, firstTerm, [.. voters.Select(voter => new Voter(voter.Id, voter.Address))]);
 
     /// <summary>The payload of the order.</summary>
@@ -32,7 +32,7 @@ public sealed class RefoundTerms
     {
         Span<byte> buffer = stackalloc byte[OperatorOrder.MaxPayloadBytes];
         var writer = new WireWriter(buffer);
-        writer.UInt128(Lineage);
+        writer.Id128(Lineage);
         writer.UInt64(FirstTerm);
         ElectionMessage.WriteVoters(ref writer, Voters);
         return writer.Written.ToArray();
@@ -42,7 +42,7 @@ public sealed class RefoundTerms
     public static RefoundTerms? TryRead(ReadOnlySpan<byte> payload)
     {
         var reader = new WireReader(payload);
-        var terms = new RefoundTerms(reader.UInt128(), reader.UInt64(), ElectionMessage.ReadVoters(ref reader));
+        var terms = new RefoundTerms(reader.Id128(), reader.UInt64(), ElectionMessage.ReadVoters(ref reader));
         return reader.Failed || !reader.AtEnd || terms.Lineage == 0 || terms.Voters.IsEmpty || terms.FirstTerm is 0 or > ulong.MaxValue / 2 ? null : terms;
     }
 }

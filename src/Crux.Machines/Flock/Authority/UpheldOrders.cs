@@ -20,17 +20,17 @@ public static class UpheldOrders
         var payload = new byte[orders.Count * DigestBytes];
         var writer = new WireWriter(payload);
         foreach (var order in orders)
-            writer.UInt128(order.Digest);
+            writer.Id128(order.Digest);
         return payload;
     }
 
     /// <summary>The digests in a payload.</summary>
-    public static IReadOnlyList<UInt128> Read(ReadOnlySpan<byte> payload)
+    public static IReadOnlyList<Id128> Read(ReadOnlySpan<byte> payload)
     {
-        var digests = new List<UInt128>();
+        var digests = new List<Id128>();
         var reader = new WireReader(payload);
         while (reader.Left >= DigestBytes)
-            digests.Add(reader.UInt128());
+            digests.Add(reader.Id128());
         return digests;
     }
 }

@@ -30,7 +30,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> source)
 
     public ulong UInt64() => Take(8) is { Length: 8 } bytes ? BinaryPrimitives.ReadUInt64BigEndian(bytes) : 0;
 
-    public UInt128 UInt128() => Take(16) is { Length: 16 } bytes ? BinaryPrimitives.ReadUInt128BigEndian(bytes) : 0;
+    public Id128 Id128() => Take(16) is { Length: 16 } bytes ? Crux.Id128.Read(bytes) : 0;
 
     /// <summary>A number below 2^34, in five bytes at most.</summary>
     public ulong Varint()

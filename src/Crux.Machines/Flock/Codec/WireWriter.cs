@@ -22,7 +22,7 @@ internal ref struct WireWriter(Span<byte> target)
 
     public void UInt64(ulong value) => BinaryPrimitives.WriteUInt64BigEndian(Next(8), value);
 
-    public void UInt128(UInt128 value) => BinaryPrimitives.WriteUInt128BigEndian(Next(16), value);
+    public void Id128(Id128 value) => value.Write(Next(16));
 
     /// <summary>Seven bits a byte, low ones first; at most five bytes.</summary>
     public void Varint(ulong value)

@@ -32,7 +32,7 @@ internal sealed class ElectionDesk
     private readonly Retirement _retirement;
     private ulong _asked;
     private Instant _reviewDue;
-    private (UInt128 Lineage, ulong Term, SetStamp Set) _claimed;
+    private (Id128 Lineage, ulong Term, SetStamp Set) _claimed;
 
     public ElectionDesk(FlockState state, Mail mail, Leadership leadership)
     {

@@ -9,7 +9,7 @@ namespace Crux.Machines.Flock.Election;
 /// <param name="LeaseTerm">The term of this node's own lease, running or over; 0 where it never led.</param>
 /// <param name="LeaseUntil">When that lease ends or ended, on this node's clock.</param>
 /// <param name="Voters">Who votes, as far as this node has heard; nobody where it was started after the last leader was lost, and is no voter.</param>
-public sealed record ElectionReport(UInt128 Lineage, bool IsBorn, ulong Term, ulong LeaseTerm, Instant LeaseUntil, ImmutableArray<VoterReport> Voters)
+public sealed record ElectionReport(Id128 Lineage, bool IsBorn, ulong Term, ulong LeaseTerm, Instant LeaseUntil, ImmutableArray<VoterReport> Voters)
 {
     /// <summary>Since when this node has followed no elected leader of its lineage; null while it follows one, or there never was one.</summary>
     public Instant? UnledSince { get; init; }

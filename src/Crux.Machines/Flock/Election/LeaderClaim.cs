@@ -22,7 +22,7 @@ internal sealed record LeaderClaim(NodeId Leader, NetAddress Address, ulong Salt
     private static ReadOnlySpan<byte> Context => "crux leader claim v1\0"u8;
 
     /// <summary>The lineage in which its maker was elected; 0 where nobody elected it, and it is provisional.</summary>
-    public UInt128 Lineage { get; init; }
+    public Id128 Lineage { get; init; }
 
     /// <summary>Who voted, of a fenced one: when its maker and they are gone, somebody has to know who is missing.</summary>
     public ImmutableArray<Voter> Voters { get; init; } = [];
@@ -32,7 +32,7 @@ internal sealed record LeaderClaim(NodeId Leader, NetAddress Address, ulong Salt
     public bool Resigns => Weight == 0;
 
     /// <summary>Differs for every claim and every revision of it; never 0.</summary>
-    public ulong Digest => Mix.Three(Mix.Two(Mix.Of(Leader), Salt) ^ (ulong)(Lineage >> 64), Term, Revision) | 1;
+    public ulong Digest => Mix.Three(Mix.Two(Mix.Of(Leader), Salt) ^ Lineage.High, Term, Revision) | 1;
 
     /// <summary>The order among nodes that could lead: the least leads. Spread evenly, so no node is favoured by its address.</summary>
     public static ulong PriorityOf(NodeId id) => Mix.Two(0x6372_7578_6C65_6164, Mix.Of(id));
@@ -45,7 +45,7 @@ internal sealed record LeaderClaim(NodeId Leader, NetAddress Address, ulong Salt
 
     public static LeaderClaim Read(ref WireReader reader)
     {
-        var claim = new LeaderClaim(reader.Id(), reader.Address(), reader.UInt64(), reader.UInt64(), reader.UInt32(), reader.UInt32()) { Lineage = reader.UInt128() };
+        var claim = new LeaderClaim(reader.Id(), reader.Address(), reader.UInt64(), reader.UInt64(), reader.UInt32(), reader.UInt32()) { Lineage = reader.Id128() };
         if (claim.IsFenced)
             claim = claim with { Voters = ElectionMessage.ReadVoters(ref reader) };
         reader.Take(INodeSigner.SignatureBytes).CopyTo(claim._signature);
@@ -113,7 +113,7 @@ internal sealed record LeaderClaim(NodeId Leader, NetAddress Address, ulong Salt
         writer.UInt64(Term);
         writer.UInt32(Weight);
         writer.UInt32(Revision);
-        writer.UInt128(Lineage);
+        writer.Id128(Lineage);
         if (IsFenced)
             ElectionMessage.WriteVoters(ref writer, Voters);
     }

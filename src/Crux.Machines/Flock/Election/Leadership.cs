@@ -124,7 +124,7 @@ internal sealed class Leadership(FlockState state, Rumors rumors)
     }
 
     /// <summary>Voters elected this node: its claim goes before all that nobody elected.</summary>
-    public void ClaimFenced(UInt128 lineage, ulong term, ImmutableArray<Voter> voters)
+    public void ClaimFenced(Id128 lineage, ulong term, ImmutableArray<Voter> voters)
     {
         _highestTerm = Math.Max(_highestTerm, term);
         var revision = IsMine ? state.Claim!.Revision + 1 : 1;

@@ -47,7 +47,7 @@ internal sealed class Refounding
         if (RefoundTerms.TryRead(order.Payload.Span) is not { } terms)
             return "The order to refound makes no sense: it was made by another version of crux. Compare 'crux --version' with 'fulcrum --version'.";
         if (terms.Lineage != _desk.Report.Lineage)
-            return $"The order is for the lineage {terms.Lineage:x32}, and this node is of {_desk.Report.Lineage:x32} by now. Give the command again.";
+            return $"The order is for the lineage {terms.Lineage}, and this node is of {_desk.Report.Lineage} by now. Give the command again.";
         if (FindWhyNot() is { } problem)
             return problem;
         return terms.FirstTerm > _desk.HighestTerm ? null : "Terms have moved on since the order was made. Give the command again.";

@@ -33,7 +33,7 @@ internal sealed class VoterRoll(FlockState state)
     public int Wanted => Math.Min(state.Options.MaxVoters, state.View.ReachableCount switch { < 3 and var count => count, < 5 => 3, < ManyMembers => 5, _ => ElectionRules.MaxVoters });
 
     /// <summary>A new lineage and its voters, this node among them; false while too few members are known by their blobs.</summary>
-    public bool TryChoose(out UInt128 lineage, out ImmutableArray<Voter> voters)
+    public bool TryChoose(out Id128 lineage, out ImmutableArray<Voter> voters)
     {
         (lineage, voters) = (default, []);
         _waitsSince ??= state.Now;
@@ -47,7 +47,7 @@ internal sealed class VoterRoll(FlockState state)
     }
 
     /// <summary>Who is to vote where the former voters are lost, by the members of whom this node knows enough.</summary>
-    public ImmutableArray<Voter> Choose(UInt128 lineage) => [.. Best(Known([]), lineage).Take(Wanted)];
+    public ImmutableArray<Voter> Choose(Id128 lineage) => [.. Best(Known([]), lineage).Take(Wanted)];
 
     /// <summary>Whether voters may be about to elect, as far as this node knows.</summary>
     public bool MayElect(VoterSet set) => set.Voters.IsEmpty || HasMajorityHere(set);
@@ -128,8 +128,8 @@ internal sealed class VoterRoll(FlockState state)
         return leavers.IsEmpty ? null : set.Voters.Remove(leavers.MinBy(voter => !IsHere(voter) ? 0 : _spared.Contains(voter.Id) ? 1 : 2));
     }
 
-    private static IEnumerable<Voter> Best(List<Voter> voters, UInt128 lineage) =>
-        voters.OrderByDescending(voter => Mix.Two((ulong)(lineage >> 64), Mix.Of(voter.Id))).ThenBy(voter => voter.Id);
+    private static IEnumerable<Voter> Best(List<Voter> voters, Id128 lineage) =>
+        voters.OrderByDescending(voter => Mix.Two(lineage.High, Mix.Of(voter.Id))).ThenBy(voter => voter.Id);
 
     private bool IsLasting(ref Instant? since) => state.Now - (since ??= state.Now) >= ReplaceAfter;
 
@@ -149,7 +149,7 @@ internal sealed class VoterRoll(FlockState state)
     }
 
     // The same one is asked until it answers, which the election waits for, or until it was asked for long enough.
-    private Voter? Newcomer(VoterSet set, UInt128 lineage)
+    private Voter? Newcomer(VoterSet set, Id128 lineage)
     {
         if (_newcomer.Id != default && state.Now - _newcomer.Since >= NewcomerPatience)
         {

@@ -6,4 +6,4 @@ namespace Crux.Machines.Flock.Keys;
 /// <param name="Leader">Who.</param>
 /// <param name="Address">Where.</param>
 /// <param name="IsMine">It is this node, and its lease holds.</param>
-public readonly record struct Fence(UInt128 Lineage, ulong Term, NodeId Leader, NetAddress Address, bool IsMine);
+public readonly record struct Fence(Id128 Lineage, ulong Term, NodeId Leader, NetAddress Address, bool IsMine);

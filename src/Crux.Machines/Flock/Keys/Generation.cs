@@ -44,7 +44,7 @@ internal sealed class Generation
     public ushort? JoinTag { get; }
 
     /// <summary>A new generation of <paramref name="secret"/>, whose time begins now.</summary>
-    public static Generation Mint(Instant now, UInt128 lineage, ulong term, uint number, ReadOnlySpan<byte> secret)
+    public static Generation Mint(Instant now, Id128 lineage, ulong term, uint number, ReadOnlySpan<byte> secret)
     {
         var minted = new Generation(GenerationId.Of(lineage, term, number, secret), secret);
         minted.Time.Set(now, TimeSpan.Zero);

@@ -40,7 +40,7 @@ internal sealed class KeyDesk
     private readonly OutdatedKeys _outdated;
     private readonly TokenBucket _reminders = new(ReminderBurst, RemindersPerSecond);
     private readonly TokenBucket _unreadable = new(UnreadableBurst, UnreadablePerSecond);
-    private (UInt128 Active, UInt128 Next) _onDisk;
+    private (Id128 Active, Id128 Next) _onDisk;
     private ulong _bookOnDisk;
     private readonly uint _keptNumber;
     private ulong _ordersSeen;

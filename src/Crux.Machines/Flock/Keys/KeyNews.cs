@@ -102,7 +102,7 @@ internal sealed class KeyNews(FlockState state, Mail mail)
     public void SendState(KeyNotice? notice, NetAddress to, ulong salt)
     {
         var message = mail.Write(MessageKind.KeyState);
-        message.UInt128(notice?.Lineage ?? 0);
+        message.Id128(notice?.Lineage ?? 0);
         message.UInt64(notice?.Term ?? 0);
         message.UInt32(notice?.Revision ?? 0);
         message.UInt64(notice?.Digest ?? 0);
@@ -112,7 +112,7 @@ internal sealed class KeyNews(FlockState state, Mail mail)
     /// <summary>Somebody says by which notice it goes: the one that knows less is told.</summary>
     public bool OnState(KeyNotice? mine, NetAddress from, ulong salt, ref WireReader reader)
     {
-        var (lineage, term, revision, digest) = (reader.UInt128(), reader.UInt64(), reader.UInt32(), reader.UInt64());
+        var (lineage, term, revision, digest) = (reader.Id128(), reader.UInt64(), reader.UInt32(), reader.UInt64());
         if (reader.Failed || !reader.AtEnd)
             return false;
         if (digest == (mine?.Digest ?? 0) || !_answers.TryTake(state.Now))

@@ -12,7 +12,7 @@ namespace Crux.Machines.Flock.Keys;
 /// <param name="Order">The sequence of the operator's last order that it answers; a later one asks for another generation.</param>
 /// <param name="Active">Seal with this; none while it is the join key.</param>
 /// <param name="Next">Fetch this, and seal with it once a later notice says so; none while nothing is under way.</param>
-internal sealed record KeyNotice(UInt128 Lineage, ulong Term, uint Revision, ulong Order, GenerationId Active, GenerationId Next)
+internal sealed record KeyNotice(Id128 Lineage, ulong Term, uint Revision, ulong Order, GenerationId Active, GenerationId Next)
 {
     public const int MaxBytes = StatementBytes + 1 + Membership.NodeBlob.MaxPublicKeyBytes + INodeSigner.SignatureBytes;
 
@@ -27,7 +27,7 @@ internal sealed record KeyNotice(UInt128 Lineage, ulong Term, uint Revision, ulo
     public NodeId Leader { get; private init; }
 
     /// <summary>Differs for every notice; never 0.</summary>
-    public ulong Digest => Mix.Three(Mix.Three((ulong)Lineage, Term, Revision), (ulong)Active.Check, (ulong)Next.Check) | 1;
+    public ulong Digest => Mix.Three(Mix.Three(Lineage.Low, Term, Revision), Active.Check.Low, Next.Check.Low) | 1;
 
     /// <summary>The number of the last generation that it names; 0 where it names none.</summary>
     public uint Newest => Active.IsNone || (!Next.IsNone && GenerationId.IsAfter(Next.Number, Active.Number)) ? Next.Number : Active.Number;
@@ -56,7 +56,7 @@ internal sealed record KeyNotice(UInt128 Lineage, ulong Term, uint Revision, ulo
     public static KeyNotice Read(ref WireReader reader)
     {
         var notice = new KeyNotice(
-            reader.UInt128(), reader.UInt64(), reader.UInt32(), reader.UInt64(), GenerationId.Read(ref reader), GenerationId.Read(ref reader));
+            reader.Id128(), reader.UInt64(), reader.UInt32(), reader.UInt64(), GenerationId.Read(ref reader), GenerationId.Read(ref reader));
         var key = reader.Take(reader.Byte());
         if (key.Length is 0 or > Membership.NodeBlob.MaxPublicKeyBytes)
             reader.Fail();
@@ -74,7 +74,7 @@ internal sealed record KeyNotice(UInt128 Lineage, ulong Term, uint Revision, ulo
 
     private void WriteStatement(ref WireWriter writer)
     {
-        writer.UInt128(Lineage);
+        writer.Id128(Lineage);
         writer.UInt64(Term);
         writer.UInt32(Revision);
         writer.UInt64(Order);

@@ -30,12 +30,12 @@ internal sealed class KeyProofs(FlockState state, Mail mail, Rotation rotation)
     /// <summary>When the next proof is due; never where none is.</summary>
     /// <param name="notice">The notice by which this node goes.</param>
     /// <param name="onDisk">The check of the next generation that is on this node's disk.</param>
-    public Instant DueFor(KeyNotice? notice, UInt128 onDisk) => Owes(notice, onDisk) ? _due : Instant.Never;
+    public Instant DueFor(KeyNotice? notice, Id128 onDisk) => Owes(notice, onDisk) ? _due : Instant.Never;
 
     /// <summary>There is another notice.</summary>
     public void StartOver() => (_due, _wait, _vain) = (state.Now + state.Random.Next(FirstWait), FirstWait, 0);
 
-    public void Tick(KeyNotice? notice, UInt128 onDisk)
+    public void Tick(KeyNotice? notice, Id128 onDisk)
     {
         if (state.Now < DueFor(notice, onDisk))
             return;
@@ -103,6 +103,6 @@ internal sealed class KeyProofs(FlockState state, Mail mail, Rotation rotation)
     }
 
     // The next generation is on this node's disk, and the leader has not said that it knows.
-    private bool Owes(KeyNotice? notice, UInt128 onDisk) =>
+    private bool Owes(KeyNotice? notice, Id128 onDisk) =>
         notice is { Next.IsNone: false } && _proved != notice.Digest && onDisk == notice.Next.Check && state.Fence is { IsMine: false };
 }

@@ -19,7 +19,7 @@ internal sealed class Keyring
     public Generation? Active { get; private set; }
 
     /// <summary>The lineage by whose notices this node goes; 0 while there are none.</summary>
-    public UInt128 Lineage { get; set; }
+    public Id128 Lineage { get; set; }
 
     /// <summary>Since when frames other than handshakes have a generation's key.</summary>
     public Instant ActiveSince { get; private set; } = Instant.Never;

@@ -8,7 +8,7 @@ namespace Crux.Machines.Flock.Keys;
 /// </summary>
 internal sealed class OutdatedKeys(FlockState state, KeyOrders orders)
 {
-    private (UInt128 Lineage, uint Number)? _noted;
+    private (Id128 Lineage, uint Number)? _noted;
 
     /// <summary>
     /// The last generation that was known then; null where there was nothing of the kind. A notice that answers an earlier order than that is of a leader

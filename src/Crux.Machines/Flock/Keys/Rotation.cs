@@ -32,10 +32,10 @@ internal sealed class Rotation(Func<uint, Generation> mint, Func<ulong, bool> kn
     public static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1);
 
     private readonly HashSet<ulong> _holders = [];
-    private (UInt128 Lineage, ulong Term) _lead;
+    private (Id128 Lineage, ulong Term) _lead;
     private Instant _since = Instant.Never;
     private Instant _countDue;
-    private UInt128 _counted;
+    private Id128 _counted;
     private Instant _countedSince = Instant.Never;
 
     /// <summary>Whether it still asks what members hold.</summary>

@@ -35,8 +35,8 @@ internal sealed class SignatureChecks(INodeSigner signer, FlockCounters counters
     private readonly TokenBucket _statements = new(StatementBurst, StatementsPerSecond);
     private readonly TokenBucket _blobs = new(BlobBurst, BlobsPerSecond);
     private readonly TokenBucket _introductions = new(IntroductionBurst, IntroductionsPerSecond);
-    private Dictionary<UInt128, bool> _young = [];
-    private Dictionary<UInt128, bool> _old = [];
+    private Dictionary<Id128, bool> _young = [];
+    private Dictionary<Id128, bool> _old = [];
 
     /// <summary>Whether a statement is signed right; null where there were too many of late to tell.</summary>
     public bool? Check(Instant now, ReadOnlySpan<byte> publicKey, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature)
@@ -53,9 +53,9 @@ internal sealed class SignatureChecks(INodeSigner signer, FlockCounters counters
     /// <summary>Whether one more node that introduces itself may be checked now.</summary>
     public bool MayCheckIntroduction(Instant now) => _introductions.TryTake(now);
 
-    private bool? Find(UInt128 name) => _young.TryGetValue(name, out var found) || _old.TryGetValue(name, out found) ? found : null;
+    private bool? Find(Id128 name) => _young.TryGetValue(name, out var found) || _old.TryGetValue(name, out found) ? found : null;
 
-    private bool Remember(UInt128 name, bool found)
+    private bool Remember(Id128 name, bool found)
     {
         counters.Verifications++;
         if (_young.Count == MaxRemembered)
@@ -68,7 +68,7 @@ internal sealed class SignatureChecks(INodeSigner signer, FlockCounters counters
     }
 
     // Nobody can make two that are named alike: a good signature would then vouch for another statement.
-    private static UInt128 NameOf(ReadOnlySpan<byte> publicKey, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature)
+    private static Id128 NameOf(ReadOnlySpan<byte> publicKey, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature)
     {
         Span<byte> buffer = stackalloc byte[MaxHashedBytes];
         buffer[0] = (byte)publicKey.Length;
@@ -77,6 +77,6 @@ internal sealed class SignatureChecks(INodeSigner signer, FlockCounters counters
         message.CopyTo(buffer[(1 + publicKey.Length + signature.Length)..]);
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(buffer[..(1 + publicKey.Length + signature.Length + message.Length)], hash);
-        return System.Buffers.Binary.BinaryPrimitives.ReadUInt128BigEndian(hash);
+        return Id128.Read(hash);
     }
 }

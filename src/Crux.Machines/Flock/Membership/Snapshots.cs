@@ -92,7 +92,7 @@ internal sealed class Snapshots
     }
 
     // Half of a lineage's id tells it from any other, and is never 0.
-    private static GroupToken TokenOf(LeaderClaim? claim) => claim is null ? default : new((ulong)(claim.Lineage >> 64), claim.Term, 0);
+    private static GroupToken TokenOf(LeaderClaim? claim) => claim is null ? default : new(claim.Lineage.High, claim.Term, 0);
 
     private ImmutableArray<Member> Members()
     {

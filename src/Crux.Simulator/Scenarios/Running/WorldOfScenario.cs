@@ -57,7 +57,7 @@ internal static class WorldOfScenario
             return;
         }
         var number = scenario.Flocks.TakeWhile(other => !ReferenceEquals(other, flock)).Count();
-        world.AddSealedNodes(count, new FlockCredentials(plain.Name, plain.Bloc, plain.Secret) { OperatorPublicKey = boss.PublicKey }, boss, FirstUuid + (UInt128)number);
+        world.AddSealedNodes(count, new FlockCredentials(plain.Name, plain.Bloc, plain.Secret) { OperatorPublicKey = boss.PublicKey }, boss, FirstUuid + (ulong)number);
     }
 
     private static TimeSpan Boot(FlockSimulation world, ScenarioFile scenario, SeededRandom random)

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Crux.Machines.Flock.Authority;
 
 namespace Crux.Machines.Tests.Flock.Authority;
@@ -48,8 +47,8 @@ public sealed class AbsorptionChaosStories
         private readonly List<string> _lines = [];
         private readonly int[] _here;
         private readonly int[] _there;
-        private UInt128 _survivor;
-        private UInt128 _absorbed;
+        private Id128 _survivor;
+        private Id128 _absorbed;
         private readonly bool _isHereSealed;
         private readonly bool _isThereSealed;
         private bool _mayMix;
@@ -76,7 +75,7 @@ public sealed class AbsorptionChaosStories
             Calm();
         }
 
-        private UInt128 Begin(int[] hosts, int island, bool isSealed)
+        private Id128 Begin(int[] hosts, int island, bool isSealed)
         {
             var nodes = _flock.Start(hosts);
             Array.ForEach(nodes, node => node.Island = island);
@@ -163,7 +162,7 @@ public sealed class AbsorptionChaosStories
         private void Absorb()
         {
             var payload = new byte[16];
-            BinaryPrimitives.WriteUInt128BigEndian(payload, _survivor);
+            _survivor.Write(payload);
             if (!_flock.Living.Any(IsOfAbsorbed))
                 Restart(_there[0], null);
             var node = _flock.Living.First(IsOfAbsorbed);
@@ -210,7 +209,7 @@ public sealed class AbsorptionChaosStories
         }
 
         private void Fail(string what) => Assert.Fail(
-            $"seed {_seed}: {what}, {(ushort)_absorbed:x4} into {(ushort)_survivor:x4}\n{string.Join('\n', _lines)}\n{SealedFlock.Describe(_flock)}{string.Concat(_flock.Living.Select(node => $"\n{node.Self.Name} {(ushort)node.Machine.Sealing.Uuid:x4} for {(ushort)node.Machine.Sealing.AbsorbedInto:x4}"))}");
+            $"seed {_seed}: {what}, {(ushort)_absorbed.Low:x4} into {(ushort)_survivor.Low:x4}\n{string.Join('\n', _lines)}\n{SealedFlock.Describe(_flock)}{string.Concat(_flock.Living.Select(node => $"\n{node.Self.Name} {(ushort)node.Machine.Sealing.Uuid.Low:x4} for {(ushort)node.Machine.Sealing.AbsorbedInto.Low:x4}"))}");
 
         private void Wire(string what)
         {

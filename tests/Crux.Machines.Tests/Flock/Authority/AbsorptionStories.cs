@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Durable;
 
@@ -148,7 +147,7 @@ public sealed class AbsorptionStories
         if (isSealed)
         {
             var survivor = new byte[16];
-            BinaryPrimitives.WriteUInt128BigEndian(survivor, here[0].Machine.Sealing.Uuid);
+            here[0].Machine.Sealing.Uuid.Write(survivor);
             SealedFlock.Place(flock, there[0], OrderKind.Absorb, survivor);
             flock.Run(after ?? TimeSpan.FromSeconds(5));
         }

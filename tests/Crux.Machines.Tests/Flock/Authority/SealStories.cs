@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Events;
 
@@ -30,7 +29,7 @@ public sealed class SealStories
         var flock = Started(4, 5);
         Assert.Null(flock.Seal(flock.Nodes[0], 6));
         flock.Run(TimeSpan.FromSeconds(30));
-        Assert.All(flock.Nodes, node => Assert.Equal((UInt128.Zero, "5 of 6 nodes are seen"), (Uuid(node), node.Machine.Sealing.WaitsFor)));
+        Assert.All(flock.Nodes, node => Assert.Equal((default(Id128), "5 of 6 nodes are seen"), (Uuid(node), node.Machine.Sealing.WaitsFor)));
         flock.Start(30);
         Assert.True(flock.RunUntil(() => flock.Nodes.All(IsSealed), Patience));
     }
@@ -105,7 +104,7 @@ public sealed class SealStories
             Assert.All(flock.Nodes, node => Assert.Equal(8, node.View.Members.Length));
             Assert.All(flock.Nodes, node => Assert.DoesNotContain(node.View.Members, member => flock.Nodes.Any(other => other.Id == member.Id && Uuid(other) != Uuid(node))));
             var alarm = flock.Nodes[0].Events.Select(it => it.News).OfType<ForeignFlock>().First();
-            Assert.Contains(Uuid(flock.Nodes[8]).ToString("x32"), alarm.Text, StringComparison.Ordinal);
+            Assert.Contains(Uuid(flock.Nodes[8]).ToString(), alarm.Text, StringComparison.Ordinal);
         }
     }
 
@@ -260,10 +259,10 @@ public sealed class SealStories
         }
     }
 
-    private static string? Absorb(TestFlock flock, TestNode node, UInt128 survivor)
+    private static string? Absorb(TestFlock flock, TestNode node, Id128 survivor)
     {
         var payload = new byte[16];
-        BinaryPrimitives.WriteUInt128BigEndian(payload, survivor);
+        survivor.Write(payload);
         return flock.Place(node, flock.Order(node, OrderKind.Absorb, payload));
     }
 
@@ -298,7 +297,7 @@ public sealed class SealStories
         return flock;
     }
 
-    private static UInt128 Uuid(TestNode node) => node.Machine.Sealing.Uuid;
+    private static Id128 Uuid(TestNode node) => node.Machine.Sealing.Uuid;
 
     private static bool IsSealed(TestNode node) => Uuid(node) != 0;
 

@@ -10,7 +10,7 @@ namespace Crux.Machines.Tests.Flock.Election;
 internal sealed class ElectionNet
 {
     private readonly PriorityQueue<ElectionPost, (long At, long Order)> _wire = new();
-    private readonly Dictionary<(UInt128 Lineage, ulong Term), NodeId> _leaders = [];
+    private readonly Dictionary<(Id128 Lineage, ulong Term), NodeId> _leaders = [];
     private readonly SeededRandom _random;
     private ElectionNode? _claimant;
     private Instant _glanceAt;
@@ -98,7 +98,7 @@ internal sealed class ElectionNet
     }
 
     public void Found(ElectionNode founder, params IEnumerable<ElectionNode> voters) =>
-        Do(founder, machine => machine.Found(founder.ClockAt(Now), new UInt128(_random.NextUInt64(), _random.NextUInt64()), 1, [.. voters.Select(voter => voter.Self)]));
+        Do(founder, machine => machine.Found(founder.ClockAt(Now), new Id128(_random.NextUInt64(), _random.NextUInt64()), 1, [.. voters.Select(voter => voter.Self)]));
 
     public void Do(ElectionNode node, Action<FencedElection> act)
     {
@@ -136,7 +136,7 @@ internal sealed class ElectionNet
 
     public string Describe() => $"at {Now}: " + string.Join("; ", Nodes.Select(node =>
         $"{node.Number} {(node.Machine is null ? "dead" : node.IsPaused ? "paused" : node.Machine.Role.ToString())} term {node.Machine?.Memory.Term} vote {node.Machine?.Memory.VoteTerm} "
-        + $"lineage {(ulong)((node.Machine?.Memory.Lineage ?? 0) >> 112):x} set {node.Machine?.Memory.Set.Voters.Length}@{node.Machine?.Memory.Set.Stamp.Term}.{node.Machine?.Memory.Set.Stamp.Version} fenced {node.IsFenced(Now)}"))
+        + $"lineage {(node.Machine?.Memory.Lineage ?? 0).High >> 48:x} set {node.Machine?.Memory.Set.Voters.Length}@{node.Machine?.Memory.Set.Stamp.Term}.{node.Machine?.Memory.Set.Stamp.Version} fenced {node.IsFenced(Now)}"))
         + " " + string.Join(" ", Breaches);
 
     // Whom a node takes for the next leader, by the voters that it knows.

@@ -74,7 +74,7 @@ public sealed class IslandStories
         using var insider = new Insider(flock, body);
         var salt = insider.RecordOf(body, 1).Salt;
         var host = (ulong)TestFlock.HostOf(body.Address);
-        var claim = new LeaderClaim(body.Id, body.Address, salt, 3, 7, 1) { Lineage = UInt128.MaxValue - 1 }.Signed(flock.Signers.For(host));
+        var claim = new LeaderClaim(body.Id, body.Address, salt, 3, 7, 1) { Lineage = new Id128(ulong.MaxValue, ulong.MaxValue - 1) }.Signed(flock.Signers.For(host));
         foreach (var node in flock.Living.Where(node => node != body))
             insider.Gossip(node, [claim]);
         flock.Run(TimeSpan.FromSeconds(1));
@@ -99,10 +99,10 @@ public sealed class IslandStories
         var others = flock.Living.Where(node => node != body).ToList();
         others.ForEach(node => insider.Gossip(node, [(provisional with { Weight = 0, Revision = 2 }).Signed(signer)]));
         flock.Run(TimeSpan.FromMilliseconds(100));
-        others.ForEach(node => insider.Gossip(node, [(provisional with { Lineage = UInt128.MaxValue - 1 }).Signed(signer)]));
+        others.ForEach(node => insider.Gossip(node, [(provisional with { Lineage = new Id128(ulong.MaxValue, ulong.MaxValue - 1) }).Signed(signer)]));
         flock.Run(TimeSpan.FromMilliseconds(100));
         Assert.All(others, node => Assert.Equal(body.Id, node.View.Leader));
-        others.ForEach(node => insider.Gossip(node, [(provisional with { Lineage = UInt128.MaxValue - 1, Weight = 0, Revision = 2 }).Signed(signer)]));
+        others.ForEach(node => insider.Gossip(node, [(provisional with { Lineage = new Id128(ulong.MaxValue, ulong.MaxValue - 1), Weight = 0, Revision = 2 }).Signed(signer)]));
         flock.Run(TimeSpan.FromMilliseconds(100));
         Assert.All(others, node => Assert.NotEqual(body.Id, node.View.Leader));
     }

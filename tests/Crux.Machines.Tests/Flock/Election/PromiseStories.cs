@@ -96,7 +96,7 @@ public sealed class PromiseStories
 
     private static Voter VoterAt(int host) => new(new NodeId(0, (ulong)host), TestFlock.AddressOf(host));
 
-    private static ElectionMemory Disk(UInt128 lineage, VoterSet set) =>
+    private static ElectionMemory Disk(Id128 lineage, VoterSet set) =>
         new() { IsBorn = true, Lineage = lineage, Term = 5, VoteTerm = 5, VoteFor = Leader.Id, Supports = Leader.Id, Set = set };
 
     // One that has just promised its support to the leader of term 5.

@@ -139,7 +139,7 @@ public sealed class VoterStories
     internal static TestNode? LeaderOf(TestFlock flock) => flock.Living.FirstOrDefault(node => !node.IsFrozen && node.Machine.Election.IsFenced(flock.Now));
 
     internal static string Describe(TestFlock flock) => string.Join('\n', flock.Living.Select(node =>
-        $"{flock.Now} {node.Self.Name} term {node.View.Token.Term} {node.View.Grade} {node.View.Leader?.Brief} lineage {(ulong)(node.Machine.Election.Lineage >> 64):x} "
+        $"{flock.Now} {node.Self.Name} term {node.View.Token.Term} {node.View.Grade} {node.View.Leader?.Brief} lineage {node.Machine.Election.Lineage.High:x} "
         + $"voters {node.Machine.Election.VotersHere}/{node.Machine.Election.Voters.Length} members {node.Alive}"));
 
     private static int VotersOf(TestFlock flock) => LeaderOf(flock)?.Machine.Election.Voters.Length ?? 0;

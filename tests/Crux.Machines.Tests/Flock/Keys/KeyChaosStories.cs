@@ -52,7 +52,7 @@ public sealed class KeyChaosStories
         private readonly TestFlock _flock;
         private readonly List<string> _lines = [];
         private readonly Dictionary<ulong, ulong> _counters = [];
-        private readonly Dictionary<UInt128, Instant> _minted = [];
+        private readonly Dictionary<Id128, Instant> _minted = [];
         private readonly Dictionary<NodeId, Instant> _shutOut = [];
         private readonly SortedSet<int> _hosts = [];
         private readonly SortedSet<int> _strangers = [];
@@ -61,7 +61,7 @@ public sealed class KeyChaosStories
         private byte[] _secret = [.. Enumerable.Repeat((byte)7, 32)];
         private bool _approves;
         private bool _isSealed;
-        private UInt128 _uuid;
+        private Id128 _uuid;
         private int _next = 1;
 
         public Story(ulong seed, bool namesMembers = false)

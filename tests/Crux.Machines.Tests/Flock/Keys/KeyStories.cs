@@ -185,7 +185,7 @@ public sealed class KeyStories
         Array.ForEach(islands[1], node => node.Island = 1);
         Assert.True(flock.RunUntil(() => islands.All(island => flock.IsAtOne(island)), Patience), Describe(flock));
         for (var i = 0; i < 2; i++)
-            Array.ForEach(islands[i], node => node.Machine.State.Fence = new Fence((UInt128)(70 + i), 1, islands[i][0].Id, islands[i][0].Address, node == islands[i][0]));
+            Array.ForEach(islands[i], node => node.Machine.State.Fence = new Fence((Id128)(ulong)(70 + i), 1, islands[i][0].Id, islands[i][0].Address, node == islands[i][0]));
         Assert.True(RunUntil(flock, () => flock.Living.All(node => node.Machine.Keys.Generation == 1)), Describe(flock));
         flock.Run(TimeSpan.FromSeconds(120));
         Array.ForEach(islands[1], node => node.Island = 0);

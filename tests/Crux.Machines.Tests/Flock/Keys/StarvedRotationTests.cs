@@ -23,7 +23,7 @@ public sealed class StarvedRotationTests
         writer.Byte((byte)MessageKind.KeyGrant);
         writer.Byte(0);
         writer.Byte(0);
-        new KeyNotice(5, 5, 1, 0, new GenerationId(5, 5, 1, (UInt128)0x1234 << 112), default).Signed(flock.Signers.For(0xbad)).Write(ref writer);
+        new KeyNotice(5, 5, 1, 0, new GenerationId(5, 5, 1, new Id128(0x1234UL << 48, 0)), default).Signed(flock.Signers.For(0xbad)).Write(ref writer);
         writer.Next(Generation.SecretBytes + sizeof(long) + INodeSealer.OverheadBytes).Fill(7);
         SealedFlock.Place(flock, leader, OrderKind.Revoke, OrderNodes.Write([thief.Id]));
 

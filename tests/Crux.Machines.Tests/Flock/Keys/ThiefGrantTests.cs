@@ -38,7 +38,7 @@ public sealed class ThiefGrantTests
     [InlineData(0)]
     public void Keys_of_its_own_make_nobody_a_member(int lineage)
     {
-        var made = Make(lineage == 0 ? _thief.Machine.Sealing.Uuid : (UInt128)lineage);
+        var made = Make(lineage == 0 ? _thief.Machine.Sealing.Uuid : (Id128)(ulong)lineage);
         for (var i = 0; i < _members.Count; i++)
             _flock.Inject(_members[i].Address, _members[(i + 1) % 6].Address, ForgeGrant(made, _members[i], asWhom: _members[(i + 1) % 6]));
         _flock.Run(TimeSpan.FromMilliseconds(50));
@@ -114,7 +114,7 @@ public sealed class ThiefGrantTests
         Assert.Equal(0u, _thief.Machine.Keys.Generation);
     }
 
-    private Generation Make(UInt128 lineage) => Generation.Mint(_flock.Now, lineage, 1, 1, [.. Enumerable.Range(1, 32).Select(i => (byte)i), .. new byte[32]]);
+    private Generation Make(Id128 lineage) => Generation.Mint(_flock.Now, lineage, 1, 1, [.. Enumerable.Range(1, 32).Select(i => (byte)i), .. new byte[32]]);
 
     private void AskForKeys(ref WireWriter writer)
     {

@@ -12,7 +12,7 @@ internal sealed record ElectionMemory
     private const byte Form = 2;
 
     /// <summary>The lineage it belongs to; 0 while it knows of none.</summary>
-    public UInt128 Lineage { get; init; }
+    public Id128 Lineage { get; init; }
 
     /// <summary>Whether that lineage is known to have had a leader. One that was only proposed may be left for another proposal.</summary>
     public bool IsBorn { get; init; }
@@ -41,8 +41,8 @@ internal sealed record ElectionMemory
         var writer = new WireWriter(buffer);
         writer.Byte(Form);
         writer.Byte(IsBorn ? (byte)1 : (byte)0);
-        writer.UInt64((ulong)(Lineage >> 64));
-        writer.UInt64((ulong)Lineage);
+        writer.UInt64(Lineage.High);
+        writer.UInt64(Lineage.Low);
         writer.UInt64(Term);
         writer.UInt64(VoteTerm);
         writer.Id(VoteFor);
@@ -66,7 +66,7 @@ internal sealed record ElectionMemory
         memory = new ElectionMemory
         {
             IsBorn = born == 1,
-            Lineage = new UInt128(reader.UInt64(), reader.UInt64()),
+            Lineage = new Id128(reader.UInt64(), reader.UInt64()),
             Term = reader.UInt64(),
             VoteTerm = reader.UInt64(),
             VoteFor = reader.Id(),

@@ -15,7 +15,7 @@ namespace Crux.Machines.Flock.Election.Fenced;
 /// <param name="VoteTerm">The highest term in which the sender ever voted.</param>
 /// <param name="Set">The voters, or only their stamp.</param>
 internal sealed record ElectionMessage(
-    ElectionMessageKind Kind, ElectionFlags Flags, UInt128 Lineage, ulong Term, ulong Sequence, NodeId Subject, ulong VoteTerm, VoterSet Set)
+    ElectionMessageKind Kind, ElectionFlags Flags, Id128 Lineage, ulong Term, ulong Sequence, NodeId Subject, ulong VoteTerm, VoterSet Set)
 {
     /// <summary>Without the signature.</summary>
     public const int MaxStatementBytes =
@@ -41,7 +41,7 @@ internal sealed record ElectionMessage(
     public static ElectionMessage? Read(ElectionMessageKind kind, ref WireReader reader, out ReadOnlySpan<byte> signature)
     {
         var flags = (ElectionFlags)reader.Byte();
-        var lineage = new UInt128(reader.UInt64(), reader.UInt64());
+        var lineage = new Id128(reader.UInt64(), reader.UInt64());
         var (term, sequence, subject, voteTerm) = (reader.UInt64(), reader.UInt64(), Names(kind, flags) ? reader.Id() : default, reader.UInt64());
         var stamp = SetStamp.Read(ref reader);
         var voters = ReadVoters(ref reader);
@@ -92,8 +92,8 @@ internal sealed record ElectionMessage(
     {
         var writer = new WireWriter(target);
         writer.Byte((byte)Flags);
-        writer.UInt64((ulong)(Lineage >> 64));
-        writer.UInt64((ulong)Lineage);
+        writer.UInt64(Lineage.High);
+        writer.UInt64(Lineage.Low);
         writer.UInt64(Term);
         writer.UInt64(Sequence);
         if (NamesSubject)

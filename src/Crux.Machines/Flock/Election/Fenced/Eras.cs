@@ -12,7 +12,7 @@ internal sealed class Eras(FencedElection election, Candidacy candidacy, Elector
     public Instant QuietUntil { get; private set; }
 
     /// <summary>Takes the operator's word; said again, it changes nothing.</summary>
-    public void Refound(UInt128 lineage, ulong era, ulong firstTerm, ImmutableArray<Voter> voters)
+    public void Refound(Id128 lineage, ulong era, ulong firstTerm, ImmutableArray<Voter> voters)
     {
         var memory = election.Memory;
         var set = new VoterSet(new SetStamp(era, firstTerm, 1), voters);

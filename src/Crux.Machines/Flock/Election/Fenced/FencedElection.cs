@@ -159,7 +159,7 @@ internal sealed class FencedElection
     }
 
     /// <summary>Begins a lineage: asks these voters, this node among them, to make it the leader of one that never was before.</summary>
-    public void Found(Instant now, UInt128 lineage, ulong term, ImmutableArray<Voter> voters)
+    public void Found(Instant now, Id128 lineage, ulong term, ImmutableArray<Voter> voters)
     {
         Now = now;
         if (Memory.IsBorn || Role is ElectionRole.Leading or ElectionRole.Standing || Now < _elector.PromiseUntil)
@@ -187,7 +187,7 @@ internal sealed class FencedElection
     /// Follows a lineage that has a leader. From one that was born a node goes only to a greater one, and never comes back: who has
     /// forgotten what it promised there must not vote there again.
     /// </summary>
-    public void Follow(Instant now, UInt128 lineage, ulong term)
+    public void Follow(Instant now, Id128 lineage, ulong term)
     {
         Now = now;
         TermElsewhere = Math.Max(TermElsewhere, term);
@@ -207,7 +207,7 @@ internal sealed class FencedElection
     }
 
     /// <summary>The flock was sealed, as a lineage that is not this node's: its own is over.</summary>
-    public void Enter(Instant now, UInt128 lineage)
+    public void Enter(Instant now, Id128 lineage)
     {
         Now = now;
         Join(lineage, 0, VoterSet.None);
@@ -218,7 +218,7 @@ internal sealed class FencedElection
     /// The operator's word that this lineage goes on under other voters, in terms that the former ones can't have reached. Whoever voted in it
     /// and is not named votes no more; whoever is named stands at once.
     /// </summary>
-    public void Refound(Instant now, UInt128 lineage, ulong era, ulong firstTerm, ImmutableArray<Voter> voters)
+    public void Refound(Instant now, Id128 lineage, ulong era, ulong firstTerm, ImmutableArray<Voter> voters)
     {
         Now = now;
         _eras.Refound(lineage, era, firstTerm, voters);
@@ -302,7 +302,7 @@ internal sealed class FencedElection
     internal void LearnEra() => _eras.Learn();
 
     /// <summary>What this node was in its own lineage is over.</summary>
-    internal void Join(UInt128 lineage, ulong term, VoterSet set)
+    internal void Join(Id128 lineage, ulong term, VoterSet set)
     {
         StepDown();
         _elector.Forget();
