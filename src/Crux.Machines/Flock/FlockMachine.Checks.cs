@@ -89,6 +89,7 @@ public sealed partial class FlockMachine
         Enter(now, outbox);
         var sections = new Codec.WireReader(members.Sections);
         _census.Learn(ref sections, _state.Self.Address, isSpread: false);
+        _state.View.ForgetInflux();
         _scanner.BackOff(_census.FoundAt);
         if (_state.View.LiveCount > _state.Options.AcquaintedMembers)
             return;

@@ -274,6 +274,9 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
         Greeter?.Invoke(arrivals);
     }
 
+    /// <summary>Those that came just now have long been members.</summary>
+    public void ForgetInflux() => _influx = default;
+
     /// <summary>Keeps the verified blob of whoever lives at its address now.</summary>
     public void Identify(NodeBlob blob)
     {
