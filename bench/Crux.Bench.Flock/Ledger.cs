@@ -52,6 +52,13 @@ internal sealed class Ledger
         }
     }
 
+    /// <summary>How many of these runs former code made and this very code made again. What a code in between looked at says nothing of this one.</summary>
+    public int RanAgain(IEnumerable<SavedRun> runs)
+    {
+        var sample = Carried.Where(it => it.Reran == _sources).SelectMany(it => it.Sample).ToHashSet(StringComparer.Ordinal);
+        return runs.Count(run => run.RanUnder is not null && sample.Contains(run.Name()));
+    }
+
     /// <summary>Whether a former code is known to make another history than this one of anything.</summary>
     public bool Differs(string former)
     {

@@ -23,46 +23,37 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
             .AppendLine("The flock's figures in the simulator. Frames carry a hash in the place of AES-GCM, but in cold-1k-aes, and signatures one in the place of ECDSA; every")
             .AppendLine("seed is watched by all invariants for as long as it runs; those of rest (one view, the dead gone, parts merged) speak up after a minute of calm, which")
             .AppendLine("cold starts and crashes of ten thousand end before. Times count from the last boot, or from what was done. p99 and worst are by nearest rank over the")
-            .AppendLine("seeds that ran; of fewer than a hundred there is no p99. Crashes, partitions, sick nodes and long rests begin with a settled flock (docs/simulator.md), cold starts don't.").AppendLine()
+            .AppendLine("seeds that ran; of fewer than a hundred there is no p99. Crashes, partitions, sick nodes and long rests begin with a settled flock (docs/simulator.md), cold starts don't.")
+            .AppendLine("What goes out *per node* is the mean over the nodes of a run; `crux sim run --json` has their median, p99 and greatest.").AppendLine()
+            .AppendLine("*Adopted*: run by former code, and counted because those that ran again under this one had the same trace hash and figures (docs/adr/0030); `flock.json` names them.")
             .AppendLine("*Formerly*: measured before the code changed in what that scenario meets, and not yet again; real time, before it changed at all.").AppendLine()
             .AppendLine(Invariant($"Ran on: {machine}; code {CodeIdentity.OfSources}")).AppendLine()
             .AppendLine("| what | promised | measured | of seeds | runs that broke an invariant | held |").AppendLine("|---|---|---|---|---|---|");
         var rows = Targets.All.Select(target => RowOf(target, batches[Batch.KeyOf(target.Scenario)])).ToList();
         foreach (var row in rows)
-            text.AppendLine(Invariant($"| {row.What} | {row.Promised} | {row.Measured} | {row.Ran} of {row.Wanted} | {row.Broken} | {row.Held} |"));
+            text.AppendLine(Invariant($"| {row.What} | {row.Promised} | {row.Measured} | {row.Ran} of {row.Wanted}{Adopted(row.Adopted, row.RanAgain)} | {row.Broken} | {row.Held} |"));
         WriteSweeps(text);
         var wrong = batches.Values.SelectMany(ledger.Of).Where(run => run.Broken.Count > 0 || run.Failed.Count > 0).ToList();
         WriteWrong(text, wrong);
-        WriteCarried(text);
         text.AppendLine().AppendLine("Again, from where this ended: `bench/flock --budget MINUTES [--only NAME] [--seeds A..B]`; every run is a line of `flock-runs.jsonl`.");
         File.WriteAllText(Path.Combine(folder, "flock.md"), text.ToString());
         File.WriteAllText(Path.Combine(folder, "flock.json"), JsonSerializer.Serialize(new { machine, code = CodeIdentity.OfSources, carried = ledger.Carried, rows, wrong }, Indented) + "\n");
         return rows.All(row => row.Held == "yes");
     }
 
-    private void WriteCarried(StringBuilder text)
-    {
-        if (ledger.Carried.Count == 0)
-            return;
-        text.AppendLine().AppendLine("## Runs of former code").AppendLine()
-            .AppendLine("They count where some of them ran again under later code, with the same trace hash and figures (docs/adr/0030).").AppendLine()
-            .AppendLine("| runs | made under | adopted by | ran again | adopted without a look | came out otherwise, and stayed behind |").AppendLine("|---|---|---|---|---|---|");
-        foreach (var carried in ledger.Carried)
-            text.AppendLine(Invariant($"| {carried.Runs} | {carried.Carried} | {carried.Reran ?? "later code"} | {carried.Sample.Count} | {string.Join(", ", carried.Unsampled)} | {string.Join(", ", carried.Changed ?? [])} |"));
-    }
-
     private void WriteSweeps(StringBuilder text)
     {
         foreach (var sweep in Sweep.All)
         {
-            var points = sweep.Values.Select(value => Sweep.PointOf(value, ledger.Of(sweep.BatchOf(value, sweepNodes)))).ToList();
+            var runs = sweep.Values.Select(value => ledger.Of(sweep.BatchOf(value, sweepNodes))).ToList();
+            var points = sweep.Values.Zip(runs, Sweep.PointOf).ToList();
             if (points.TrueForAll(point => point.Seeds == 0))
                 continue;
             text.AppendLine().AppendLine(Invariant($"## By {sweep.Name}, {sweepNodes} nodes")).AppendLine()
                 .AppendLine(Invariant($"![{sweep.Name}](flock-{sweep.Name}.svg)")).AppendLine()
                 .AppendLine(Invariant($"| {sweep.Axis} | full view, median | worst | bytes of a node's cold start, worst | seeds | broke an invariant |")).AppendLine("|---|---|---|---|---|---|");
-            foreach (var point in points)
-                text.AppendLine(Invariant($"| {point.At} | {Seconds(point, point.FullView?.Median)} | {Seconds(point, point.FullView?.Max)}{Never(point.FullView is null ? 0 : point.Never)} | {point.ColdBytes?.Max:N0} | {point.Seeds} | {point.Broken} |"));
+            foreach (var (point, its) in points.Zip(runs))
+                text.AppendLine(Invariant($"| {point.At} | {Seconds(point, point.FullView?.Median)} | {Seconds(point, point.FullView?.Max)}{Never(point.FullView is null ? 0 : point.Never)} | {point.ColdBytes?.Max:N0} | {point.Seeds}{Adopted(its.Count(IsAdopted), ledger.RanAgain(its))} | {point.Broken} |"));
             File.WriteAllText(Path.Combine(folder, $"flock-{sweep.Name}.svg"), SweepSvg.Draw(sweep, sweepNodes, points));
         }
     }
@@ -101,6 +92,8 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
                 : batch.IsGivenUp ? Invariant($"no run ended within {batch.Slowest.TotalSeconds:0} s of real time") : runs.Count == 0 ? "not run" : "never",
             runs.Count,
             target.Seeds,
+            isFormer ? 0 : runs.Count(IsAdopted),
+            isFormer ? 0 : ledger.RanAgain(runs),
             BrokenAmong(runs),
             runs.Count == 0 ? "not known" : (!isHeld ? "**no**" : isAll ? "yes" : "so far") + (isFormer ? ", formerly" : ""));
     }
@@ -109,9 +102,14 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
     private (IReadOnlyList<SavedRun> Runs, bool AreFormer) RunsFor(Target target, Batch batch)
     {
         var here = ledger.Of(batch);
-        IReadOnlyList<SavedRun> own = target.IsRealTime ? [.. here.Where(run => run.RanUnder is null)] : here;
+        IReadOnlyList<SavedRun> own = target.IsRealTime ? [.. here.Where(run => !IsAdopted(run))] : here;
         return own.Count > 0 ? (own, false) : (here.Count > 0 ? here : ledger.LastOf(batch), true);
     }
+
+    private static bool IsAdopted(SavedRun run) => run.RanUnder is not null;
+
+    // A sample is no proof, so each line says how large its own was.
+    private static string Adopted(int runs, int again) => runs == 0 ? "" : Invariant($" ({runs} adopted, {again} ran again)");
 
     // A history is the same under other checkers, and what they find in it need not be.
     private static string BrokenAmong(IReadOnlyList<SavedRun> runs)

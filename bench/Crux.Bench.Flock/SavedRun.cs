@@ -14,4 +14,8 @@ namespace Crux.Bench.Flock;
 /// <param name="Checkers">What judged it; null in ledgers of before that was kept. See <see cref="CodeIdentity.OfCheckers"/>.</param>
 internal sealed record SavedRun(
     string Code, string Batch, ulong Seed, double WallSeconds, double NodeSeconds, SortedDictionary<string, double?> Figures, IReadOnlyList<string> Broken, IReadOnlyList<string> Failed,
-    string? Trace = null, string? RanUnder = null, string? Checkers = null);
+    string? Trace = null, string? RanUnder = null, string? Checkers = null)
+{
+    /// <summary>What it is called among the <see cref="CarryOver.Sample"/>.</summary>
+    public string Name() => FormattableString.Invariant($"{Batch} seed {Seed}");
+}

@@ -39,12 +39,12 @@ internal sealed class Succession(IReadOnlyList<Batch> batches, Ledger ledger, st
                 continue;
             if (Difference(run, again) is { } difference)
             {
-                tell($"{NameOf(run)}: {difference}. This code makes other histories of that scenario than {code}: its runs stay behind.");
+                tell($"{run.Name()}: {difference}. This code makes other histories of that scenario than {code}: its runs stay behind.");
                 _changed.Add(batch.Key);
                 continue;
             }
-            tell($"{NameOf(run)}: the same, {run.WallSeconds} s then and {again.WallSeconds} s now");
-            _equal.Add(NameOf(run));
+            tell($"{run.Name()}: the same, {run.WallSeconds} s then and {again.WallSeconds} s now");
+            _equal.Add(run.Name());
         }
         // Where one scenario has changed, now or when some of these runs were carried over before, another may have: only what was looked at is adopted.
         var differs = _changed.Count > 0 || ledger.Differs(code);
@@ -56,14 +56,14 @@ internal sealed class Succession(IReadOnlyList<Batch> batches, Ledger ledger, st
         }
         var runs = adopted.SelectMany(it => it.Runs).ToList();
         var unsampled = adopted.Where(it => !IsSampled(it.Runs)).Select(it => it.Batch.Key).ToList();
-        ledger.Adopt(new CarryOver(code, sources, runs.Count, [.. _equal.Where(name => runs.Exists(run => NameOf(run) == name))], unsampled, [.. _changed], sources), runs);
+        ledger.Adopt(new CarryOver(code, sources, runs.Count, [.. _equal.Where(name => runs.Exists(run => run.Name() == name))], unsampled, [.. _changed], sources), runs);
         tell(Invariant($"{_equal.Count} runs were the same again: {runs.Count} runs are carried over from {code}{(unsampled.Count == 0 ? "" : $"; without a look at {string.Join(", ", unsampled)}")}."));
         if (adopted.Count < former.Count)
             tell($"Not carried over: {string.Join(", ", former.Except(adopted).Select(it => it.Batch.Key))}.");
         return true;
     }
 
-    private bool IsSampled(IReadOnlyList<SavedRun> runs) => runs.Any(run => _equal.Contains(NameOf(run)));
+    private bool IsSampled(IReadOnlyList<SavedRun> runs) => runs.Any(run => _equal.Contains(run.Name()));
 
     /// <summary>What tells two runs of one seed apart; null where nothing does but real time.</summary>
     public static string? Difference(SavedRun then, SavedRun now)
@@ -100,6 +100,4 @@ internal sealed class Succession(IReadOnlyList<Batch> batches, Ledger ledger, st
             yield return run;
         }
     }
-
-    private static string NameOf(SavedRun run) => Invariant($"{run.Batch} seed {run.Seed}");
 }

@@ -55,14 +55,16 @@ public sealed class ReportTests : IDisposable
         Assert.Contains("| 0.4 | 2.00 s | 3.00 s; never in 2 | 9 | 5 | 0 |", Text(), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void What_was_carried_over_is_told_with_the_code_that_ran_again_and_with_what_came_out_otherwise()
+    [Theory, InlineData(true, 1), InlineData(false, 0)]
+    public void A_line_says_how_many_of_its_runs_are_adopted_and_how_many_of_those_this_very_code_ran_again(bool byThisCode, int again)
     {
-        Add([1], run => run with { Code = run.Code.Replace(CodeIdentity.OfSources, "former", StringComparison.Ordinal) });
-        Open().Adopt(new CarryOver("former", CodeIdentity.OfSources, 1, ["cold-10k 10000 0.01 seed 1"], [], ["steady 1000 0.01"], "between"), Open().FormerOf(_cold, "former"));
-        Assert.Contains("| 1 | former | between | 1 |  | steady 1000 0.01 |", Text(), StringComparison.Ordinal);
-        Open().Forget([_cold], SeedRange.All);
-        Assert.DoesNotContain("adopted by", Text(), StringComparison.Ordinal);
+        Add(Seeds(2), run => run with { Code = run.Code.Replace(CodeIdentity.OfSources, "former", StringComparison.Ordinal) });
+        string[] sample = ["cold-10k 10000 0.01 seed 1", "steady 1000 0.01 seed 2"];
+        Open().Adopt(new CarryOver("former", CodeIdentity.OfSources, 2, sample, [], [], byThisCode ? CodeIdentity.OfSources : "between"), Open().FormerOf(_cold, "former"));
+        Add([3], run => run);
+        Assert.Equal($"3 of 30 (2 adopted, {again} ran again) | 0 | so far", Row(View));
+        Add(Seeds(2), run => run);
+        Assert.Equal("3 of 30 | 0 | so far", Row(View));
     }
 
     private static IEnumerable<ulong> Seeds(int count) => Enumerable.Range(1, count).Select(seed => (ulong)seed);
