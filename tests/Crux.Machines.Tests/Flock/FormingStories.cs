@@ -15,6 +15,8 @@ public sealed class FormingStories
 
     public FormingStories() => (_node, _fellow) = (_flock.Start(1), _flock.Start(2));
 
+    private delegate void Writing(ref WireWriter message);
+
     private FlockState State => _node.Machine.State;
 
     [Fact]
@@ -67,6 +69,37 @@ public sealed class FormingStories
         Assert.NotEqual(0, _node.Machine.Counters.DatagramsOf((int)MessageKind.WantBlobs));
     }
 
+    /// <summary>cold-10k-loss30, seed 30: the last node lacked 62 members, lost 28 comparisons in a row, and asked ever more seldom. It took 6.5 s.</summary>
+    [Theory]
+    [InlineData(62, 0, true)]
+    [InlineData(0, 0, false)]
+    [InlineData(1, 1, false)]
+    public void Who_is_told_that_it_lacks_members_keeps_asking_for_a_while(int more, int ended, bool keepsAsking)
+    {
+        Arrive(Rumors.LargeFlock);
+        Push();
+        if (ended > 0)
+            State.View.Put(new MemberRecord(TestFlock.AddressOf(3), MemberRecord.FirstLife, RecordStatus.Evicted, 3), _flock.Now);
+        State.AbstainsUntil = Instant.Never;
+        _flock.Filter = static (_, _, _) => false;
+        _flock.Run(ExchangeClock.Calm);
+        var period = ExchangeClock.Period * ExchangeClock.LastPeriods;
+        Assert.Equal(keepsAsking, RequestsWhileTold(more, 48 * period) > 40);
+        RequestsWhileTold(more, ExchangeClock.VainWhileLacking * period);
+        Assert.InRange(RequestsWhileTold(more, 48 * period), 1, 20);
+    }
+
+    private long RequestsWhileTold(int more, TimeSpan span)
+    {
+        var (before, end) = (_node.Machine.Counters.Syncs, _flock.Now + span);
+        while (_flock.Now < end)
+        {
+            Send(MessageKind.Agree, (ref message) => new ViewSummary(1, 0, (uint)(State.View.LiveCount + more), false).Write(ref message));
+            _flock.Run(TimeSpan.FromMilliseconds(400));
+        }
+        return _node.Machine.Counters.Syncs - before;
+    }
+
     private void Arrive(int members)
     {
         State.Now = _flock.Now;
@@ -79,12 +112,14 @@ public sealed class FormingStories
         }
     }
 
-    private void Push()
+    private void Push() => Send(MessageKind.Gossip, static (ref message) => GossipCodec.WriteHead(ref message, []));
+
+    private void Send(MessageKind kind, Writing write)
     {
         var outbox = _fellow.Machine.State.Outbox = new FlockOutbox();
         var mail = new Mail(_fellow.Machine.State);
-        var message = mail.Write(MessageKind.Gossip);
-        GossipCodec.WriteHead(ref message, []);
+        var message = mail.Write(kind);
+        write(ref message);
         mail.Send(_node.Address, State.Gate.Salt, message);
         _node.Machine.Receive(_flock.Now, _fellow.Address, outbox.BytesOf(outbox.Datagrams[0]), _node.Outbox);
     }

@@ -42,6 +42,12 @@ internal sealed class ExchangeClock(FlockState state, Census census, Rumors rumo
     /// <summary>Requests without any gain after which the period is twice as long, and so on.</summary>
     public const int VainBeforeSlower = 8;
 
+    /// <summary>
+    /// The same in a large flock, while others hold members of whom this node holds nothing. A comparison is four datagrams, so at 30 % loss three of four
+    /// are in vain, and among thousands of nodes one has thirty such in a row (ADR 0049).
+    /// </summary>
+    public const int VainWhileLacking = 64;
+
     /// <summary>At most so many periods between two requests in vain.</summary>
     public const int MaxSlower = 10;
 
@@ -86,6 +92,9 @@ internal sealed class ExchangeClock(FlockState state, Census census, Rumors rumo
 
     // Most blocks hold one member: what tells which are missing takes hardly less than the records.
     private bool IsScattered => state.View.Blocks.Count is > ManyBlocks and var blocks && state.View.LiveCount < 2 * blocks;
+
+    // Who was first to hear of an end has fewer members than the others too, and lacks nothing.
+    private bool IsLacking => state.View.LiveCount > Rumors.LargeFlock && _most > state.View.LiveCount + state.View.TombstoneCount;
 
     private bool IsStirred => state.View.ReachableCount > 1 && (state.SeeksAgreement || state.Now - Instant.Max(census.ChangedAt, _differedAt) < Calm);
 
@@ -132,7 +141,7 @@ internal sealed class ExchangeClock(FlockState state, Census census, Rumors rumo
         _version = state.View.Version;
         _vain = gained > 0 ? 0 : _vain + 1;
         _isMoving = gained * 4 > (ulong)state.View.Blocks.Count;
-        var slower = Math.Min(1 + (_vain / VainBeforeSlower), MaxSlower);
+        var slower = _vain < VainWhileLacking && IsLacking ? 1 : Math.Min(1 + (_vain / VainBeforeSlower), MaxSlower);
         var period = state.Pace.AtLeastTwoTurns(Period * slower * Periods);
         _due = state.Now + (period * 3 / 4) + state.Random.Next(period / 2);
         if (!HasBytes() || Anybody() is not { } peer)
