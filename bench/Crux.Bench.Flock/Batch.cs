@@ -35,6 +35,9 @@ internal sealed class Batch(string key, ScenarioFile scenario, int wanted, Sorte
     /// <summary>Whether a run was given up because it took too long: more of them would be, too.</summary>
     public bool IsGivenUp { get; private set; }
 
+    /// <summary>Hears how far its runs have come.</summary>
+    public Ticker? Ticker { get; set; }
+
     /// <summary>The key under which targets share a batch.</summary>
     public static string KeyOf(ScenarioFile scenario) => FormattableString.Invariant($"{scenario.Name} {scenario.Nodes} {scenario.Network.Loss}");
 
@@ -72,7 +75,8 @@ internal sealed class Batch(string key, ScenarioFile scenario, int wanted, Sorte
         var wall = Stopwatch.StartNew();
         try
         {
-            var result = new ScenarioRun(scenario, seed, Math.Min(workers, ScenarioRun.MaxWorkers)).Run(limit.Token);
+            var run = new ScenarioRun(scenario, seed, Math.Min(workers, ScenarioRun.MaxWorkers)) { Progress = point => Ticker?.Reached(key, seed, point.Seconds) };
+            var result = run.Run(limit.Token);
             var measured = new SortedDictionary<string, double?>(StringComparer.Ordinal);
             foreach (var (name, figure) in figures)
                 measured[name] = figure(result) is { } value ? Math.Round(value, 3) : null;

@@ -1,63 +1,19 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Runtime.InteropServices;
 using Crux.Bench;
 using Crux.Bench.Flock;
-using Crux.Simulator.Scenarios;
 
-const string usage = "Usage: bench/flock [--budget MINUTES] [--parallel N] [--only NAME] [--seeds A..B] [--list] [--carry] [--out FOLDER] [--sweep-nodes N] [--no-sweeps] [--start-over]";
-var (budget, folder, sweepNodes, withSweeps) = (TimeSpan.FromMinutes(30), "bench/results", 1000, true);
-var (parallel, only, startsOver, lists, carries) = (Environment.ProcessorCount, "", false, false, false);
-var seeds = SeedRange.All;
-for (var i = 0; i < args.Length; i++)
-{
-    var value = i + 1 < args.Length ? args[i + 1] : "";
-    switch (args[i])
-    {
-        case "--budget" when double.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out var minutes) && minutes is > 0 and <= 10_000:
-            (budget, i) = (TimeSpan.FromMinutes(minutes), i + 1);
-            break;
-        case "--parallel" when int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count is >= 1 and <= 256:
-            (parallel, i) = (count, i + 1);
-            break;
-        case "--only" when value.Length > 0:
-            (only, i) = (value, i + 1);
-            break;
-        case "--seeds" when SeedRange.TryParse(value, out var asked):
-            (seeds, i) = (asked, i + 1);
-            break;
-        case "--list":
-            lists = true;
-            break;
-        case "--carry":
-            carries = true;
-            break;
-        case "--out" when value.Length > 0:
-            (folder, i) = (value, i + 1);
-            break;
-        case "--sweep-nodes" when int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var nodes) && nodes is >= 2 and <= ScenarioReader.MaxNodes:
-            (sweepNodes, i) = (nodes, i + 1);
-            break;
-        case "--no-sweeps":
-            withSweeps = false;
-            break;
-        case "--start-over":
-            startsOver = true;
-            break;
-        default:
-            Console.Error.WriteLine($"'{args[i]}' can't be read. {usage}");
-            return 2;
-    }
-}
+if (Request.Read(args, Console.Out, Console.Error, out var exitCode) is not { } asked)
+    return exitCode;
 var batches = Targets.Batches();
 var all = batches.Values.ToList();
-if (withSweeps)
-    all.AddRange(Sweep.All.SelectMany(sweep => sweep.Values.Select(value => sweep.BatchOf(value, sweepNodes))));
-var chosen = Batch.Choose(all, only);
+if (asked.WithSweeps)
+    all.AddRange(Sweep.All.SelectMany(sweep => sweep.Values.Select(value => sweep.BatchOf(value, asked.SweepNodes))));
+var chosen = Batch.Choose(all, asked.Only);
 if (chosen.Count == 0)
 {
-    Console.Error.WriteLine($"Nothing is called '{only}'. --list shows what there is.");
-    return 2;
+    Console.Error.WriteLine($"Nothing is called '{asked.Only}'. --list shows what there is.");
+    return Request.BadUsage;
 }
 Crux.Cli.SimulationRuntime.Choose(chosen.Max(batch => batch.Scenario.Nodes), chosen.Sum(batch => batch.Wanted));
 using var stopping = new CancellationTokenSource();
@@ -65,8 +21,8 @@ using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
 using var end = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
 var machine = Machine.Describe();
 Console.WriteLine($"Ran on: {machine}");
-var ledger = new Ledger(Path.Combine(Directory.CreateDirectory(folder).FullName, "flock-runs.jsonl"), CodeIdentity.OfSources);
-if (lists)
+var ledger = new Ledger(Path.Combine(Directory.CreateDirectory(asked.Folder).FullName, "flock-runs.jsonl"), CodeIdentity.OfSources);
+if (asked.Lists)
 {
     foreach (var batch in chosen)
     {
@@ -76,14 +32,17 @@ if (lists)
     return 0;
 }
 ledger.Begin();
-if (startsOver)
-    ledger.Forget(chosen, seeds);
-var report = new Report(folder, machine, sweepNodes, batches, ledger);
-if (carries)
+if (asked.StartsOver)
+    ledger.Forget(chosen, asked.Seeds);
+var report = new Report(asked.Folder, machine, asked.SweepNodes, batches, ledger);
+var ticker = new Ticker(TimeProvider.System, Console.WriteLine);
+foreach (var batch in chosen)
+    batch.Ticker = ticker;
+if (asked.Carries)
     return Carry() ? 0 : 1;
 var written = Stopwatch.StartNew();
-new Schedule(chosen, ledger, budget, seeds).Run(
-    parallel,
+new Schedule(chosen, ledger, asked.Budget, asked.Seeds).Run(
+    asked.Parallel,
     (batch, run) =>
     {
         if (run is null || run.Broken.Count > 0 || run.Failed.Count > 0 || batch.Taken.Count == 1)
@@ -95,7 +54,7 @@ new Schedule(chosen, ledger, budget, seeds).Run(
     },
     stopping.Token);
 var held = report.Write();
-Console.WriteLine(held ? "Every promise held." : $"Not every promise held, or not in every seed: see {Path.Combine(folder, "flock.md")}.");
+Console.WriteLine(held ? "Every promise held." : $"Not every promise held, or not in every seed: see {Path.Combine(asked.Folder, "flock.md")}.");
 return held ? 0 : 1;
 
 bool Carry()
@@ -105,10 +64,10 @@ bool Carry()
         var (wall, carried) = (Stopwatch.StartNew(), false);
         if (ledger.Former is { Count: 0 })
             Console.WriteLine("There is nothing to carry over: all runs are of this code.");
-        foreach (var code in ledger.Former.TakeWhile(_ => wall.Elapsed < budget))
+        foreach (var code in ledger.Former.TakeWhile(_ => wall.Elapsed < asked.Budget))
         {
-            carried |= new Succession(chosen, ledger, code, CodeIdentity.OfSources, budget - wall.Elapsed).Carry(
-                (batch, seed, atMost) => batch.Run(seed, batch.IsLarge ? parallel : 1, atMost, stopping.Token), Console.WriteLine);
+            carried |= new Succession(chosen, ledger, code, CodeIdentity.OfSources, asked.Budget - wall.Elapsed).Carry(
+                (batch, seed, atMost) => batch.Run(seed, batch.IsLarge ? asked.Parallel : 1, atMost, stopping.Token), Console.WriteLine);
         }
         report.Write();
         return carried;
