@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Crux.Simulator;
 using Crux.Simulator.Anchors;
 using static System.FormattableString;
@@ -97,5 +98,15 @@ internal static class Anchors
         Span = DetectorSpan,
     };
 
-    private static AnchorReport Play(AnchorOptions options, CancellationToken cancellationToken) => AnchorSimulation.Run(options, cancellationToken);
+    // Some take minutes, and the rows come only when all are done.
+    private static AnchorReport Play(AnchorOptions options, CancellationToken cancellationToken)
+    {
+        var wall = Stopwatch.StartNew();
+        var run = AnchorSimulation.Run(options, cancellationToken);
+        var what = options.Start == AnchorStart.Known
+            ? Invariant($"at {options.Network.Loss:P0} loss, {options.Crashes} crash")
+            : Invariant($"start over {options.Spread.TotalSeconds:0} s");
+        Console.WriteLine(Invariant($"    {(options.Protocol == AnchorProtocol.Swim ? "SWIM" : "memberlist")}, {options.Nodes:N0} nodes {what}, seed {options.Seed}: done in {wall.Elapsed.TotalSeconds:0} s"));
+        return run;
+    }
 }
