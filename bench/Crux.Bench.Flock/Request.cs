@@ -25,12 +25,12 @@ internal sealed record Request(
     {
         var budget = new Option<double>("--budget") { Description = "Real time for all runs; of several scenarios, one run gets a quarter at most", HelpName = "MINUTES", DefaultValueFactory = _ => 30, CustomParser = Minutes };
         var parallel = new Option<int>("--parallel") { Description = "So many runs at a time, or threads of a large one", HelpName = "N", DefaultValueFactory = _ => Environment.ProcessorCount, CustomParser = Between(1, MaxThreads) };
-        var only = new Option<string>("--only") { Description = "This scenario alone, or whatever has NAME in its key", HelpName = "NAME" };
+        var only = new Option<string>("--only") { Description = "This scenario alone, or whatever has NAME in its key", HelpName = "NAME", CustomParser = Name };
         var seeds = new Option<SeedRange?>("--seeds") { Description = "These seeds and no others; else from 1 on, as many as are promised", HelpName = "A..B", CustomParser = Range };
         var list = new Option<bool>("--list") { Description = "Tell what there is and how far it got; change nothing" };
         var carry = new Option<bool>("--carry") { Description = "After a change that left histories as they were: run some former runs again, and if they are the same, count all" };
         var startOver = new Option<bool>("--start-over") { Description = "Forget the chosen runs of this code first" };
-        var folder = new Option<string>("--out") { Description = "Where runs and report are kept", HelpName = "FOLDER", DefaultValueFactory = _ => "bench/results" };
+        var folder = new Option<string>("--out") { Description = "Where runs and report are kept", HelpName = "FOLDER", DefaultValueFactory = _ => "bench/results", CustomParser = Name };
         var sweepNodes = new Option<int>("--sweep-nodes") { Description = "Nodes in the sweeps of density, loss and spread", HelpName = "N", DefaultValueFactory = _ => 1_000, CustomParser = Between(2, ScenarioReader.MaxNodes) };
         var noSweeps = new Option<bool>("--no-sweeps") { Description = "Leave the sweeps out" };
         var command = new Command("bench/flock", About) { budget, parallel, only, seeds, list, carry, startOver, folder, sweepNodes, noSweeps, new HelpOption() };
@@ -52,6 +52,9 @@ internal sealed record Request(
             parsed.GetValue(list), parsed.GetValue(carry), parsed.GetValue(startOver), parsed.GetValue(folder)!, parsed.GetValue(sweepNodes), !parsed.GetValue(noSweeps));
     }
 
+    // A script's unset variable: it would choose every scenario, and --start-over would forget them all.
+    private static string? Name(ArgumentResult given) => given.Tokens[0].Value is { Length: > 0 } name ? name : Refuse<string>(given, "a name");
+
     private static double Minutes(ArgumentResult given) =>
         double.TryParse(given.Tokens[0].Value, NumberStyles.Float, CultureInfo.InvariantCulture, out var minutes) && minutes is > 0 and <= MaxMinutes
             ? minutes : Refuse<double>(given, $"minutes, more than 0 and at most {MaxMinutes}");
@@ -63,8 +66,7 @@ internal sealed record Request(
     private static SeedRange? Range(ArgumentResult given) =>
         SeedRange.TryParse(given.Tokens[0].Value, out var seeds) ? seeds : Refuse<SeedRange>(given, $"a range such as 1..30, from 1 on and of at most {SeedRange.MaxSeeds} seeds");
 
-    private static T Refuse<T>(ArgumentResult given, string wanted)
-        where T : struct
+    private static T? Refuse<T>(ArgumentResult given, string wanted)
     {
         given.AddError($"{((OptionResult)given.Parent!).Option.Name} takes {wanted}, not '{given.Tokens[0].Value}'.");
         return default;

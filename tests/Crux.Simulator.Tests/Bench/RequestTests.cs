@@ -40,6 +40,8 @@ public sealed class RequestTests
     [InlineData("--sweep-nodes many", "--sweep-nodes takes a whole number")]
     [InlineData("--seeds 9..4", "such as 1..30")]
     [InlineData("--seeds", "--seeds")]
+    [InlineData("--only '' --start-over", "--only takes a name")]
+    [InlineData("--out ''", "--out takes a name")]
     [InlineData("--fast", "--fast")]
     public void What_cannot_be_followed_is_named_and_runs_nothing(string line, string said)
     {
@@ -51,7 +53,8 @@ public sealed class RequestTests
     private static (Request? Asked, int ExitCode, string Output, string Error) Read(string line)
     {
         using StringWriter output = new(), error = new();
-        var asked = Request.Read(line.Split(' ', StringSplitOptions.RemoveEmptyEntries), output, error, out var exitCode);
+        var words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(word => word.Trim('\''));
+        var asked = Request.Read([.. words], output, error, out var exitCode);
         return (asked, exitCode, output.ToString(), error.ToString());
     }
 }
