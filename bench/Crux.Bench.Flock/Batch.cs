@@ -70,6 +70,9 @@ internal sealed class Batch(string key, ScenarioFile scenario, int wanted, Sorte
     /// <summary>Runs one seed; null where it took too long.</summary>
     public SavedRun? Run(ulong seed, int workers, TimeSpan atMost, CancellationToken stop)
     {
+        // The budget may have ended since the seed was taken.
+        if (atMost <= TimeSpan.Zero)
+            return null;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(atMost);
         var wall = Stopwatch.StartNew();

@@ -32,6 +32,10 @@ public sealed class LedgerTests : IDisposable
         Assert.EndsWith("-3161e38e", CodeIdentity.Of(ScenarioLibrary.Read("keys-day")), StringComparison.Ordinal);
 
     [Fact]
+    public void A_run_whose_time_is_over_before_it_begins_leaves_nothing_to_keep() =>
+        Assert.Null(_batch.Run(1, 1, TimeSpan.FromSeconds(-1), TestContext.Current.CancellationToken));
+
+    [Fact]
     public void Runs_of_former_code_wait_to_be_carried_over_and_do_not_count_until_then()
     {
         Former(1, 2);
