@@ -86,7 +86,7 @@ internal sealed class Batch(string key, ScenarioFile scenario, int wanted, Sorte
             return new SavedRun(
                 Code, key, seed, Math.Round(wall.Elapsed.TotalSeconds, 1), Math.Round(result.Nodes * result.VirtualSeconds), measured,
                 [.. result.Violations.Take(3).Select(it => it.ToString())], [.. result.Failures.Take(3)],
-                result.TraceHash.ToString("x16", CultureInfo.InvariantCulture), Checkers: CodeIdentity.OfCheckers);
+                result.TraceHash.ToString("x16", CultureInfo.InvariantCulture), Checkers: CodeIdentity.OfCheckers, RanOn: Machine.Processors);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {

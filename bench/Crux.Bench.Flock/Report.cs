@@ -27,7 +27,7 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
             .AppendLine("What goes out *per node* is the mean over the nodes of a run; `crux sim run --json` has their median, p99 and greatest.").AppendLine()
             .AppendLine("*Adopted*: run by former code, and counted because those that ran again under this one had the same trace hash and figures (docs/adr/0030); `flock.json` names them.")
             .AppendLine("*Formerly*: measured before the code changed in what that scenario meets, and not yet again; real time, before it changed at all.").AppendLine()
-            .AppendLine(Invariant($"Ran on: {machine}; code {CodeIdentity.OfSources}")).AppendLine()
+            .AppendLine(Invariant($"Last ran on: {machine}; code {CodeIdentity.OfSources}. Virtual time hangs on no machine; a row of real time names its own.")).AppendLine()
             .AppendLine("| what | promised | measured | of seeds | runs that broke an invariant | held |").AppendLine("|---|---|---|---|---|---|");
         var rows = Targets.All.Select(target => RowOf(target, batches[Batch.KeyOf(target.Scenario)])).ToList();
         foreach (var row in rows)
@@ -88,7 +88,8 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
         return new ReportRow(
             target.What,
             Promise(target),
-            measured.Count > 0 ? target.Counts == Counts.Least ? Number(measured.Min()) : target.Counts == Counts.Sum ? Sum(target, measured, runs) : Spreads(target, measured, runs.Count - measured.Count)
+            measured.Count > 0 ? target.Counts == Counts.Least ? Number(measured.Min()) : target.Counts == Counts.Sum ? Sum(target, measured, runs)
+                : Spreads(target, measured, runs.Count - measured.Count) + (target.IsRealTime ? Where(runs) : "")
                 : batch.IsGivenUp ? Invariant($"no run ended within {batch.Slowest.TotalSeconds:0} s of real time") : runs.Count == 0 ? "not run" : "never",
             runs.Count,
             target.Seeds,
@@ -105,6 +106,10 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
         IReadOnlyList<SavedRun> own = target.IsRealTime ? [.. here.Where(run => !IsAdopted(run))] : here;
         return own.Count > 0 ? (own, false) : (here.Count > 0 ? here : ledger.LastOf(batch), true);
     }
+
+    // A ledger is filled over days, and not always by one machine.
+    private static string Where(IReadOnlyList<SavedRun> runs) =>
+        ", on " + string.Join(" and ", runs.Select(run => run.RanOn ?? "a machine that was not noted").Distinct(StringComparer.Ordinal));
 
     private static bool IsAdopted(SavedRun run) => run.RanUnder is not null;
 

@@ -6,10 +6,13 @@ namespace Crux.Bench;
 /// <summary>What a bench ran on.</summary>
 internal static class Machine
 {
+    /// <summary>How many there are, and of which model.</summary>
+    public static string Processors { get; } = $"{Environment.ProcessorCount} x {Processor()}";
+
     /// <param name="program">What was run on it, and how that was built, where it makes a difference.</param>
     public static string Describe(string? program = null) => string.Join("; ", new[]
     {
-        $"{Environment.ProcessorCount} x {Processor()}",
+        Processors,
         RuntimeInformation.OSDescription,
         RuntimeInformation.FrameworkDescription,
         program,

@@ -36,6 +36,13 @@ public sealed class LedgerTests : IDisposable
         Assert.Null(_batch.Run(1, 1, TimeSpan.FromSeconds(-1), TestContext.Current.CancellationToken));
 
     [Fact]
+    public void A_run_is_kept_with_the_processors_that_it_ran_on()
+    {
+        Open().Add(_batch.Run(1, 1, TimeSpan.FromHours(1), TestContext.Current.CancellationToken)!);
+        Assert.StartsWith($"{Environment.ProcessorCount} x ", Assert.Single(Open().Of(_batch)).RanOn, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Runs_of_former_code_wait_to_be_carried_over_and_do_not_count_until_then()
     {
         Former(1, 2);

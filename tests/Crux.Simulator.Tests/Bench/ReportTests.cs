@@ -32,6 +32,17 @@ public sealed class ReportTests : IDisposable
         Assert.EndsWith("| so far", Row(WallTime), StringComparison.Ordinal);
     }
 
+    /// <summary>Only the machine that wrote the report was named, above times that another had taken.</summary>
+    [Fact]
+    public void Real_time_names_the_machines_that_took_it()
+    {
+        Add([1, 2], run => run with { Figures = Figures(40), RanOn = "2 x Abacus" });
+        Assert.Contains("worst 40 s, on 2 x Abacus |", Text(), StringComparison.Ordinal);
+        Add([3], run => run);
+        Assert.Contains("worst 40 s, on 2 x Abacus and a machine that was not noted |", Text(), StringComparison.Ordinal);
+        Assert.Single(Text().Split('\n'), line => line.Contains("Abacus", StringComparison.Ordinal));
+    }
+
     /// <summary>A run that takes too long is given up and leaves no line: thirty others were as good as the promised ones.</summary>
     [Fact]
     public void A_promise_about_thirty_seeds_holds_when_those_very_thirty_ran()
