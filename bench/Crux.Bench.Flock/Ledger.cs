@@ -142,9 +142,11 @@ internal sealed class Ledger
 
     private static string SourcesOf(SavedRun run) => run.Code.Split('-')[0];
 
-    // What runs rested on goes with the last of them.
+    // An adopted run goes once its seed has truly run; what runs rested on goes with the last of them.
     private void Tidy()
     {
+        var own = _runs.Where(run => run.RanUnder is null).Select(run => (run.Code, run.Batch, run.Seed)).ToHashSet();
+        _runs.RemoveAll(run => run.RanUnder is not null && own.Contains((run.Code, run.Batch, run.Seed)));
         var former = Former;
         _carried.RemoveAll(it => it.To != _sources && !former.Contains(it.To, StringComparer.Ordinal));
     }

@@ -41,12 +41,15 @@ foreach (var batch in chosen)
 if (asked.Carries)
     return Carry() ? 0 : 1;
 var written = Stopwatch.StartNew();
-new Schedule(chosen, ledger, asked.Budget, asked.Seeds).Run(
+var recheck = asked.Rechecks ? new Recheck(chosen, ledger) : null;
+new Schedule(chosen, ledger, asked.Budget, asked.Seeds, recheck).Run(
     asked.Parallel,
     (batch, run) =>
     {
         if (run is null || run.Broken.Count > 0 || run.Failed.Count > 0 || batch.Taken.Count == 1)
             Console.WriteLine(FormattableString.Invariant($"  {batch.Key}: {(run is null ? "given up after" : $"seed {run.Seed} in")} {batch.Slowest.TotalSeconds:0.0} s {string.Join("; ", run?.Broken.Concat(run.Failed).Take(2) ?? [])}"));
+        if (run is not null && recheck?.Compare(run) is { } difference)
+            Console.WriteLine($"  {difference}");
         if (written.Elapsed < TimeSpan.FromSeconds(20))
             return;
         written.Restart();
@@ -54,8 +57,10 @@ new Schedule(chosen, ledger, asked.Budget, asked.Seeds).Run(
     },
     stopping.Token);
 var held = report.Write();
+if (recheck is not null)
+    Console.WriteLine(recheck.Summary);
 Console.WriteLine(held ? "Every promise held." : $"Not every promise held, or not in every seed: see {Path.Combine(asked.Folder, "flock.md")}.");
-return held ? 0 : 1;
+return held && recheck is not { Differing: > 0 } ? 0 : 1;
 
 bool Carry()
 {

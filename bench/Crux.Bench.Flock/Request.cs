@@ -8,7 +8,7 @@ namespace Crux.Bench.Flock;
 
 /// <summary>What the command line asks for; its options say what each part means.</summary>
 internal sealed record Request(
-    TimeSpan Budget, int Parallel, string Only, SeedRange Seeds, bool Lists, bool Carries, bool StartsOver, string Folder, int SweepNodes, bool WithSweeps)
+    TimeSpan Budget, int Parallel, string Only, SeedRange Seeds, bool Lists, bool Carries, bool Rechecks, bool StartsOver, string Folder, int SweepNodes, bool WithSweeps)
 {
     /// <summary>The exit code of a command line that can't be followed.</summary>
     public const int BadUsage = 2;
@@ -29,11 +29,17 @@ internal sealed record Request(
         var seeds = new Option<SeedRange?>("--seeds") { Description = "These seeds and no others; else from 1 on, as many as are promised", HelpName = "A..B", CustomParser = Range };
         var list = new Option<bool>("--list") { Description = "Tell what there is and how far it got; change nothing" };
         var carry = new Option<bool>("--carry") { Description = "After a change that left histories as they were: run some former runs again, and if they are the same, count all" };
+        var recheck = new Option<bool>("--recheck") { Description = "Make anew the runs that --carry adopted, and tell of each that comes out otherwise" };
         var startOver = new Option<bool>("--start-over") { Description = "Forget the chosen runs of this code first" };
         var folder = new Option<string>("--out") { Description = "Where runs and report are kept", HelpName = "FOLDER", DefaultValueFactory = _ => "bench/results", CustomParser = Name };
         var sweepNodes = new Option<int>("--sweep-nodes") { Description = "Nodes in the sweeps of density, loss and spread", HelpName = "N", DefaultValueFactory = _ => 1_000, CustomParser = Between(2, ScenarioReader.MaxNodes) };
         var noSweeps = new Option<bool>("--no-sweeps") { Description = "Leave the sweeps out" };
-        var command = new Command("bench/flock", About) { budget, parallel, only, seeds, list, carry, startOver, folder, sweepNodes, noSweeps, new HelpOption() };
+        var command = new Command("bench/flock", About) { budget, parallel, only, seeds, list, carry, recheck, startOver, folder, sweepNodes, noSweeps, new HelpOption() };
+        command.Validators.Add(given =>
+        {
+            if (given.GetValue(recheck) && (given.GetValue(carry) || given.GetValue(startOver)))
+                given.AddError("--recheck compares with runs that are adopted already: give it without --carry and --start-over.");
+        });
         var parsed = command.Parse(args);
         if (parsed.Action is HelpAction)
         {
@@ -49,7 +55,7 @@ internal sealed record Request(
         exitCode = 0;
         return new(
             TimeSpan.FromMinutes(parsed.GetValue(budget)), parsed.GetValue(parallel), parsed.GetValue(only) ?? "", parsed.GetValue(seeds) ?? SeedRange.All,
-            parsed.GetValue(list), parsed.GetValue(carry), parsed.GetValue(startOver), parsed.GetValue(folder)!, parsed.GetValue(sweepNodes), !parsed.GetValue(noSweeps));
+            parsed.GetValue(list), parsed.GetValue(carry), parsed.GetValue(recheck), parsed.GetValue(startOver), parsed.GetValue(folder)!, parsed.GetValue(sweepNodes), !parsed.GetValue(noSweeps));
     }
 
     // A script's unset variable: it would choose every scenario, and --start-over would forget them all.

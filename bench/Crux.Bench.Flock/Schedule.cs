@@ -6,7 +6,7 @@ namespace Crux.Bench.Flock;
 /// Deals the time out: one seed of everything first, small worlds before large ones, and then each next seed to the batch that had the
 /// least time so far. Whenever it ends, every line has what it could get.
 /// </summary>
-internal sealed class Schedule(IReadOnlyList<Batch> batches, Ledger ledger, TimeSpan budget, SeedRange seeds)
+internal sealed class Schedule(IReadOnlyList<Batch> batches, Ledger ledger, TimeSpan budget, SeedRange seeds, Recheck? recheck)
 {
     /// <summary>One run may take this part of all time, lest the slowest leave nothing for the others.</summary>
     private const double MostForOne = 0.25;
@@ -24,7 +24,7 @@ internal sealed class Schedule(IReadOnlyList<Batch> batches, Ledger ledger, Time
     public void Run(int parallel, Action<Batch, SavedRun?> told, CancellationToken stop)
     {
         foreach (var batch in _order)
-            batch.Taken.UnionWith(ledger.Of(batch).Select(run => run.Seed));
+            batch.Taken.UnionWith(ledger.Of(batch).Where(run => recheck?.Wants(run) != true).Select(run => run.Seed));
         Parallel.For(0, parallel, new ParallelOptions { MaxDegreeOfParallelism = parallel }, _ =>
         {
             while (!stop.IsCancellationRequested && Take() is var (batch, seed))

@@ -7,7 +7,7 @@ public sealed class RequestTests
 {
     [Fact]
     public void Without_a_word_everything_runs_for_half_an_hour() => Assert.Equal(
-        new Request(TimeSpan.FromMinutes(30), Environment.ProcessorCount, "", SeedRange.All, Lists: false, Carries: false, StartsOver: false, "bench/results", 1_000, WithSweeps: true),
+        new Request(TimeSpan.FromMinutes(30), Environment.ProcessorCount, "", SeedRange.All, Lists: false, Carries: false, Rechecks: false, StartsOver: false, "bench/results", 1_000, WithSweeps: true),
         Read("").Asked);
 
     [Fact]
@@ -21,6 +21,7 @@ public sealed class RequestTests
         var plain = Read("").Asked!;
         Assert.Equal(plain with { Lists = true }, Read("--list").Asked);
         Assert.Equal(plain with { Carries = true }, Read("--carry").Asked);
+        Assert.Equal(plain with { Rechecks = true }, Read("--recheck").Asked);
         Assert.Equal(plain with { StartsOver = true }, Read("--start-over").Asked);
         Assert.Equal(plain with { WithSweeps = false }, Read("--no-sweeps").Asked);
     }
@@ -42,6 +43,8 @@ public sealed class RequestTests
     [InlineData("--seeds", "--seeds")]
     [InlineData("--only '' --start-over", "--only takes a name")]
     [InlineData("--out ''", "--out takes a name")]
+    [InlineData("--recheck --start-over", "give it without")]
+    [InlineData("--carry --recheck", "give it without")]
     [InlineData("--fast", "--fast")]
     public void What_cannot_be_followed_is_named_and_runs_nothing(string line, string said)
     {
