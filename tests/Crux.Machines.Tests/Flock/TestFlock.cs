@@ -13,9 +13,6 @@ internal sealed class TestFlock(ulong seed)
 {
     public static readonly AddressRange Range = new(0x7F010100, 24);
 
-    /// <summary>How long a write takes.</summary>
-    private static readonly TimeSpan DiskDelay = TimeSpan.FromMilliseconds(2);
-
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(10);
 
     private readonly PriorityQueue<Datagram, (long At, long Order)> _wire = new();
@@ -30,6 +27,9 @@ internal sealed class TestFlock(ulong seed)
     public Instant Now { get; set; } = new(TimeSpan.TicksPerHour);
 
     public double Loss { get; set; }
+
+    /// <summary>How long a write takes.</summary>
+    public TimeSpan DiskDelay { get; init; } = TimeSpan.FromMilliseconds(2);
 
     public byte[] Secret { get; init; } = [.. Enumerable.Repeat((byte)7, 32)];
 

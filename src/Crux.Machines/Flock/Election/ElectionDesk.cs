@@ -69,6 +69,9 @@ internal sealed class ElectionDesk
 
     public bool IsFenced => _election.IsFenced(_state.Now);
 
+    // While it stood, this node outbid a rival, or yielded to one, in a later term than that in which it was then elected.
+    private bool IsOutgrown => _election.Mandate!.Term < _leadership.LeastFencedTerm;
+
     private bool IsHeld => _state.Options.MaxVoters > 0;
 
     /// <summary>Takes a message of a voter, a candidate or a leader; false where it can't be one.</summary>
@@ -126,6 +129,8 @@ internal sealed class ElectionDesk
         _founding.Tick();
         if (_state.Now >= _election.Due)
             _election.Tick(_state.Now);
+        if (IsFenced && IsOutgrown)
+            _election.StandAgain(_state.Now);
         if (_retirement.Tick())
             _reviewDue = _state.Now;
         if (IsFenced && _state.Now >= _reviewDue)
@@ -189,7 +194,7 @@ internal sealed class ElectionDesk
             return;
         }
         var elected = (_election.Memory.Lineage, _election.Mandate!.Term, _election.Memory.Set.Stamp);
-        if (elected == _claimed && _leadership.IsMine && _state.Claim!.IsFenced)
+        if (IsOutgrown || (elected == _claimed && _leadership.IsMine && _state.Claim!.IsFenced))
             return;
         _claimed = elected;
         _leadership.ClaimFenced(elected.Lineage, elected.Term, _election.Memory.Set.Voters);

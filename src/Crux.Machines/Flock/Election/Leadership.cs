@@ -48,6 +48,11 @@ internal sealed class Leadership(FlockState state, Rumors rumors)
     /// <summary>The highest term seen in any claim.</summary>
     public ulong HighestTerm => _highestTerm;
 
+    /// <summary>
+    /// The least term in which others take this boot's word that it was elected. They order its claims by their terms, so one of a term before its last would be old news.
+    /// </summary>
+    public ulong LeastFencedTerm { get; private set; }
+
     /// <summary>How much longer everybody waits because voters are about to elect.</summary>
     public TimeSpan Grace { get; set; }
 
@@ -129,7 +134,7 @@ internal sealed class Leadership(FlockState state, Rumors rumors)
         _highestTerm = Math.Max(_highestTerm, term);
         var revision = IsMine ? state.Claim!.Revision + 1 : 1;
         var claim = new LeaderClaim(state.Id, state.Self.Address, state.Me.Record.Salt, term, (uint)state.View.ReachableCount, revision) { Lineage = lineage, Voters = voters };
-        Adopt(claim.Signed(state.Signer));
+        Adopt(Sign(claim));
         _revisionDue = state.Now + RevisionPeriod;
     }
 
@@ -145,7 +150,7 @@ internal sealed class Leadership(FlockState state, Rumors rumors)
     // A claim that is not taken back in so many words would live on wherever its end was not seen.
     private void Withdraw(LeaderClaim claim)
     {
-        var resignation = (claim with { Weight = 0, Revision = claim.Revision + 1 }).Signed(state.Signer);
+        var resignation = Sign(claim with { Weight = 0, Revision = claim.Revision + 1 });
         Remember(resignation);
         rumors.Tell(resignation);
     }
@@ -238,7 +243,7 @@ internal sealed class Leadership(FlockState state, Rumors rumors)
     {
         var weight = state.IsSettled || state.IsCovered ? (uint)state.View.ReachableCount : Math.Min(_settledWeight, (uint)state.View.ReachableCount);
         _highestTerm++;
-        Adopt(new LeaderClaim(state.Id, state.Self.Address, state.Me.Record.Salt, _highestTerm, Math.Max(weight, 1), 1).Signed(state.Signer));
+        Adopt(Sign(new LeaderClaim(state.Id, state.Self.Address, state.Me.Record.Salt, _highestTerm, Math.Max(weight, 1), 1)));
         _revisionDue = state.Now + RevisionPeriod;
     }
 
@@ -246,8 +251,14 @@ internal sealed class Leadership(FlockState state, Rumors rumors)
     {
         _highestTerm = Math.Max(_highestTerm, term);
         var held = state.Claim!;
-        Adopt((held with { Term = term, Weight = weight, Revision = held.Revision + 1 }).Signed(state.Signer));
+        Adopt(Sign(held with { Term = term, Weight = weight, Revision = held.Revision + 1 }));
         _revisionDue = state.Now + RevisionPeriod;
+    }
+
+    private LeaderClaim Sign(LeaderClaim claim)
+    {
+        LeastFencedTerm = Math.Max(LeastFencedTerm, claim is { IsFenced: true, Resigns: true } ? claim.Term + 1 : claim.Term);
+        return claim.Signed(state.Signer);
     }
 
     // Claims that came before their claimant's blob.

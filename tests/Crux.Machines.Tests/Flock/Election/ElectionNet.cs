@@ -250,7 +250,7 @@ internal sealed class ElectionNet
         {
             node.Requested = node.Machine.Written;
             // One after the other, however the disk's mood changes.
-            node.Writes.Add((Instant.Max(Now + DiskDelay, node.Writes.Count == 0 ? Now : node.Writes[^1].At), node.Requested, node.Machine.Memory));
+            node.Writes.Add((Instant.Max(Now + (node.DiskDelay ?? DiskDelay), node.Writes.Count == 0 ? Now : node.Writes[^1].At), node.Requested, node.Machine.Memory));
         }
         foreach (var letter in node.Machine.Letters)
             Post(new(node, Nodes[(int)letter.To.Id.Low - 1], letter.Message));

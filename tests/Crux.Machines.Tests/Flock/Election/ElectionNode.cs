@@ -19,6 +19,9 @@ internal sealed class ElectionNode(int number, double rate, Instant start)
 
     public List<(Instant At, ulong Written, ElectionMemory Memory)> Writes { get; } = [];
 
+    /// <summary>How long a write takes, where that is not as long as the others'.</summary>
+    public TimeSpan? DiskDelay { get; set; }
+
     public ulong Requested { get; set; }
 
     public int Island { get; set; }

@@ -3,12 +3,13 @@ namespace Crux.Machines.Flock.Election.Fenced;
 /// <summary>When a voter stands, whom it asks, and what it makes of the answers.</summary>
 internal sealed class Candidacy(FencedElection election, NodeId self, SeededRandom random)
 {
+    private readonly CanvassTimeout _timeout = new();
     private Canvass? _canvass;
     private Instant _standAt = Instant.Never;
     private ulong _canvasses;
     private ulong _votedAt;
 
-    public Instant Due => _canvass is { } canvass ? Instant.Min(canvass.RetryDue, canvass.EndsAt) : StandsAt;
+    public Instant Due => _canvass is { } canvass ? Instant.Min(canvass.RetryDue, _timeout.EndOf(canvass, self)) : StandsAt;
 
     private Instant StandsAt
     {
@@ -31,8 +32,9 @@ internal sealed class Candidacy(FencedElection election, NodeId self, SeededRand
 
     public void Tick()
     {
-        if (_canvass is { } canvass && election.Now >= canvass.EndsAt)
+        if (_canvass is { } canvass && election.Now >= _timeout.EndOf(canvass, self))
         {
+            _timeout.GaveUp(election.Now, canvass);
             election.Become(ElectionRole.Follower);
             StandSoon(election.Now + (ElectionRules.LagsOfRest * election.Lag));
         }
@@ -71,6 +73,7 @@ internal sealed class Candidacy(FencedElection election, NodeId self, SeededRand
         if (_canvass is not { } canvass || (canvass.IsReal && election.Durable < _votedAt) || canvass.HasGranted(self))
             return;
         canvass.Grant(self);
+        _timeout.OnOwnVote(election.Now, canvass);
         canvass.RetryDue = election.Now;
         Ask();
         Count(canvass);
@@ -78,6 +81,7 @@ internal sealed class Candidacy(FencedElection election, NodeId self, SeededRand
 
     public void OnVote(Voter from, ElectionMessage message)
     {
+        _timeout.OnVote(election.Now, message.Sequence);
         if (_canvass is not { } canvass || message.Sequence != canvass.Number || message.Subject != self
             || (message.Flags & (ElectionFlags.Pre | ElectionFlags.Founding)) != canvass.Kind)
             return;
@@ -99,14 +103,21 @@ internal sealed class Candidacy(FencedElection election, NodeId self, SeededRand
         if (election.Now < canvass.RetryDue)
             return;
         canvass.RetryDue = election.Now + ElectionRules.RetryPeriod + election.Lag;
-        // Nobody is asked for a vote before this node's own is on disk.
-        if (!canvass.HasGranted(self))
-            return;
+        // Nobody is asked for a vote before this node's own is on disk. While that takes long, those who encouraged it are kept from encouraging others;
+        // but not to the end, or one disk that hangs would keep everybody from standing.
+        if (canvass.HasGranted(self))
+            Ask(canvass, canvass.Kind);
+        else if (canvass.Kind == ElectionFlags.None && election.Now > canvass.StartedAt && election.Now < canvass.StartedAt + ElectionRules.SlowestWrite)
+            Ask(canvass, ElectionFlags.Pre);
+    }
+
+    private void Ask(Canvass canvass, ElectionFlags kind)
+    {
         var memory = election.Memory;
-        var set = (canvass.Kind & ElectionFlags.Founding) != 0 ? memory.Set : memory.Set with { Voters = [] };
+        var set = kind == ElectionFlags.Founding ? memory.Set : memory.Set with { Voters = [] };
         foreach (var voter in Asked(canvass).Where(voter => !canvass.HasGranted(voter.Id)))
         {
-            var question = election.Compose(ElectionMessageKind.Canvass, canvass.Kind, canvass.Number, self, set) with { Term = canvass.Term };
+            var question = election.Compose(ElectionMessageKind.Canvass, kind, canvass.Number, self, set) with { Term = canvass.Term };
             election.Letters.Add(new(voter, question));
         }
     }

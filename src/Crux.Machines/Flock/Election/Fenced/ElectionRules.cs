@@ -39,13 +39,22 @@ internal static class ElectionRules
     /// <summary>How long one canvass goes on before a new one is begun; a random part of <see cref="StandJitter"/> comes on top.</summary>
     public static readonly TimeSpan CanvassLife = TimeSpan.FromMilliseconds(700);
 
+    /// <summary>An election waits for two writes, one after the other, and its lease counts from before the first: where all disks need longer than this, nobody is elected.</summary>
+    public static readonly TimeSpan SlowestWrite = LeaseLife / 2;
+
+    /// <summary>A vote that is later than this, on the candidate's disk or after its canvass was given up, tells of slow disks or full sockets.</summary>
+    public static readonly TimeSpan LateVote = TimeSpan.FromMilliseconds(120);
+
+    /// <summary>For so long after a late vote canvasses last as long as a lease.</summary>
+    public static readonly TimeSpan SlowSpell = TimeSpan.FromMinutes(1);
+
     /// <summary>A canvass is longer by so many of <see cref="FencedElection.Lag"/>: the question waits in a socket, and so does the answer.</summary>
     public const int LagsOfCanvass = 2;
 
     /// <summary>After a canvass in vain so many pass before the next, in which the sockets empty.</summary>
     public const int LagsOfRest = 4;
 
-    /// <summary>How long a voter that told one candidate it would vote for it tells no other so: what a vote takes, even with a slow disk.</summary>
+    /// <summary>How long a voter that told one candidate it would vote for it tells no other so: what a vote takes. One whose disk needs longer asks again.</summary>
     public static readonly TimeSpan LeanTime = TimeSpan.FromMilliseconds(400);
 
     /// <summary>How much longer those wait whom an abdicating leader did not name.</summary>

@@ -75,7 +75,7 @@ internal sealed class FencedElection
     /// <summary>Who that is.</summary>
     public Voter? LeaderSeen { get; private set; }
 
-    /// <summary>How much longer an answer may take because the owner can't keep up. It stretches a candidate's patience, and never a promise or a lease.</summary>
+    /// <summary>How much longer an answer may take because the owner can't keep up. It stretches a candidate's and a leader's patience, and never a promise or a lease.</summary>
     public TimeSpan Lag { get; set; }
 
     /// <summary>When something is due that no message brings about.</summary>
@@ -171,6 +171,14 @@ internal sealed class FencedElection
         });
         Become(ElectionRole.Standing);
         _candidacy.Begin(ElectionFlags.Founding, first);
+    }
+
+    /// <summary>A leader has itself elected anew, above every term that it has heard of; its lease runs on meanwhile. Nothing happens where this node does not lead.</summary>
+    public void StandAgain(Instant now)
+    {
+        Now = now;
+        if (Role == ElectionRole.Leading)
+            _candidacy.Stand();
     }
 
     /// <summary>Somebody else is to begin a lineage: asks nobody any more. Nothing happens where this node founds none.</summary>
