@@ -25,6 +25,7 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     public const int MaxAnswers = 12;
 
     private readonly TokenBucket _answers = new(AnswerBurst, AnswersPerSecond);
+    private Instant _showDue;
 
     private List<(BlockId Block, SlotSet Slots)> ToSend => state.Outbox.Scratch.ToSend;
 
@@ -83,8 +84,10 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     /// <summary>Shows a claim to a member that holds another, or none.</summary>
     public void Show(MemberRecord peer, LeaderClaim claim)
     {
-        if (!_answers.TryTake(state.Now))
+        // Those who lag beat more often, and what their beats say is old: to answer each would keep a slow flock behind for ever.
+        if (state.Now < _showDue || !_answers.TryTake(state.Now))
             return;
+        _showDue = state.Now + state.Pace.Lag;
         var message = mail.Write(MessageKind.Gossip);
         GossipCodec.WriteHead(ref message, claim);
         mail.Send(peer, message);

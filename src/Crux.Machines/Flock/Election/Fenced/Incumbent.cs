@@ -52,7 +52,6 @@ internal sealed class Incumbent(FencedElection election, Candidacy candidacy, No
         else if (_refusedIn > election.Memory.Term)
         {
             // Somebody has voted in a later term and can't support this one: the same leader in a term above it can be.
-            election.Become(ElectionRole.Standing);
             candidacy.Stand();
         }
         else if (election.Now >= Mandate!.RoundDue)
@@ -61,8 +60,7 @@ internal sealed class Incumbent(FencedElection election, Candidacy candidacy, No
         {
             // A lease is worth a datagram each time; a slow disk is waited for.
             var isEnough = Set.HasMajority(Mandate.SupportsRound);
-            _patience = isEnough ? 2 * _patience : ElectionRules.RetryPeriod;
-            Mandate.RetryDue = election.Now + _patience;
+            RetryAfter(isEnough ? 2 * _patience : ElectionRules.RetryPeriod);
             if (!isEnough)
                 Mandate.Miss(election.Now);
             foreach (var voter in Others.Where(voter => !IsUpToDate(voter)))
@@ -129,13 +127,16 @@ internal sealed class Incumbent(FencedElection election, Candidacy candidacy, No
     private void Ask()
     {
         Mandate!.BeginRound(election.Now);
-        _patience = ElectionRules.RetryPeriod;
+        RetryAfter(ElectionRules.RetryPeriod);
         Settle();
         List<Voter> others = [.. Others];
         var wanted = Mandate.Former is null ? Set.Majority - 1 : others.Count;
         for (var i = 0; i < wanted; i++)
             Send(others[(int)(((Mandate.Sequence * (ulong)wanted) + (ulong)i) % (ulong)others.Count)]);
     }
+
+    // A leader that lags has its answers in its socket: to ask again before it has read them would bury the next ones deeper, until the lease is over.
+    private void RetryAfter(TimeSpan patience) => (_patience, Mandate!.RetryDue) = (patience, election.Now + patience + election.Lag);
 
     private bool IsUpToDate(Voter voter) => voter.Id == self || (Mandate!.SupportsRound(voter.Id) && (Mandate.Former is null || Mandate.Holds(voter.Id, Set)));
 

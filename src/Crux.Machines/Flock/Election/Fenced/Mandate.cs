@@ -32,7 +32,7 @@ internal sealed class Mandate(NodeId self, ulong term)
         if (_rounds.Count > ElectionRules.MaxRounds)
             _rounds.Dequeue();
         _supportedFrom[self] = now;
-        (RoundDue, RetryDue) = (now + (now < _uneasyUntil ? ElectionRules.UneasyRoundPeriod : ElectionRules.RoundPeriod), now + ElectionRules.RetryPeriod);
+        RoundDue = now + (now < _uneasyUntil ? ElectionRules.UneasyRoundPeriod : ElectionRules.RoundPeriod);
     }
 
     /// <summary>A majority is missing: where it is for longer than by chance, rounds come more often for a while, this one's end included.</summary>
