@@ -47,6 +47,9 @@ internal static class Targets
         Of("all take 100 datagrams/s at most, 20 % loss: healthy nodes evicted, 60 nodes", "starved-all", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
         Of("a tenth take 100 datagrams/s at most, 20 % loss: healthy nodes evicted, 60 nodes", "starved-few", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
         Of("three take 25 datagrams/s at most, bursts: healthy nodes evicted, 17 nodes", "starved-bursts", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
+        Of("all take 33 datagrams/s at most from their start: a fenced leader, 10 nodes", "starved-start", 100, Counts.Worst, 120, "s", run => Awaited(run, "fencedLeader")),
+        Of("a write takes up to 1.6 s, a datagram 0.6 s: a fenced leader, 10 nodes", "slow-disks", 300, Counts.P99, 10, "s", run => Awaited(run, "fencedLeader")),
+        Of("a write takes up to 1.6 s, a datagram 0.6 s: a successor, 10 nodes", "slow-disks", 300, Counts.P99, 30, "s", run => Awaited(run, "successor")),
         Of("garbage at 20 times what a node can take, 20 % loss: views that change, 30 nodes", "flood-overrun", 100, Counts.Worst, 0, "", run => run.ViewChanges),
         Of("garbage at 50,000/s at one node: views that change, 50 nodes", "garbage-flood", 5, Counts.Worst, 0, "", run => run.ViewChanges),
     ];

@@ -58,6 +58,7 @@ public sealed partial class FlockSimulation
         // Who hears what arrives at an address is settled within a shard.
         var shard = _wire.SomebodyAt(address)?.Shard ?? _windows.ShardOf(index);
         _nodes.Add(new SimulatedNode(index, address, credentials, Mix.Two(_options.Seed, (ulong)index), keySeed) { Flock = FlockOf(credentials), Shard = shard });
+        _nodes[index].Disk.Conditions = _options.Disk;
         Plugs.Add(default);
         _wire.Attach(_nodes[index]);
         Boots.Reserve(address);

@@ -3,6 +3,7 @@ using System.Numerics;
 using Crux.Machines;
 using Crux.Machines.Flock;
 using Crux.Machines.Flock.Keys;
+using Crux.Simulator.Disk;
 using Crux.Simulator.Flock;
 
 namespace Crux.Simulator;
@@ -32,6 +33,9 @@ public sealed record SimulationOptions
 
     /// <summary>The network at the start; <see cref="FlockSimulation.Network"/> changes it.</summary>
     public NetworkConditions Network { get; init; } = new();
+
+    /// <summary>Every host's disk.</summary>
+    public DiskConditions Disk { get; init; } = new();
 
     /// <summary>The flock's rules; the ranges are filled in.</summary>
     public FlockOptions Flock { get; init; } = new();

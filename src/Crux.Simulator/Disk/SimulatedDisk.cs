@@ -14,11 +14,7 @@ internal sealed class SimulatedDisk(ulong seed)
     private readonly Queue<ulong> _done = new();
     private readonly SeededRandom _random = new(seed);
 
-    /// <summary>How long a write takes at least. Default 0.5 ms.</summary>
-    public TimeSpan Delay { get; set; } = TimeSpan.FromMilliseconds(0.5);
-
-    /// <summary>What comes on top, evenly spread from nothing to this. Default 4.5 ms.</summary>
-    public TimeSpan Jitter { get; set; } = TimeSpan.FromMilliseconds(4.5);
+    public DiskConditions Conditions { get; set; } = new();
 
     /// <summary>How many writes were finished, over all processes.</summary>
     public long Written { get; private set; }
@@ -27,7 +23,7 @@ internal sealed class SimulatedDisk(ulong seed)
     public TimeSpan Begin(DurableWrite write)
     {
         _underWay.Add(write);
-        return Delay + _random.Next(Jitter);
+        return Conditions.Latency + _random.Next(Conditions.Jitter);
     }
 
     /// <summary>A write's time is over; whoever ran it is told by <see cref="TryTakeDone"/>, as soon as it runs.</summary>

@@ -30,6 +30,9 @@ public enum Invariant
     /// <summary>No two nodes hold leases of one lineage at once.</summary>
     OneLease,
 
+    /// <summary>Whoever holds a lease is followed as the fenced leader, in bound, by all who can hear it.</summary>
+    LeaseFollowed,
+
     /// <summary>No node follows a lower term of a lineage than it did.</summary>
     TermsRise,
 

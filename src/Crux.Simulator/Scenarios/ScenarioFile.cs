@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Crux.Machines.Flock;
+using Crux.Simulator.Disk;
 
 namespace Crux.Simulator.Scenarios;
 
@@ -44,6 +45,10 @@ public sealed record ScenarioFile
 
     /// <summary>The network at the start.</summary>
     public NetworkConditions Network { get; init; } = new();
+
+    /// <summary>Every machine's disk; null where the file says nothing of it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public DiskConditions? Disk { get; init; }
 
     /// <summary>The flock's rules.</summary>
     public FlockOptions Rules { get; init; } = new();

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Crux.Machines.Flock;
+using Crux.Simulator.Disk;
 using Crux.Simulator.Scenarios.Reading;
 
 namespace Crux.Simulator.Scenarios;
@@ -47,6 +48,7 @@ public static class ScenarioReader
             ClockPpm = root.Whole("clockPpm", 0, 0, 10_000),
             RealCrypto = root.Choice("crypto", "virtual", "virtual", "real") == "real",
             Network = network,
+            Disk = Disk(root),
             Rules = Rules(root),
             Racks = racks,
             Flocks = flocks,
@@ -132,6 +134,20 @@ public static class ScenarioReader
             flocks.Add(flock);
         }
         return flocks.Count > 0 ? flocks : [new FlockPlan("alpha", "lab", 1, 1, "a")];
+    }
+
+    private static DiskConditions? Disk(Section root)
+    {
+        if (root.Object("disk") is not { } section)
+            return null;
+        var (standard, hour) = (new DiskConditions(), TimeSpan.FromHours(1));
+        var disk = new DiskConditions
+        {
+            Latency = section.Span("latency", standard.Latency, TimeSpan.Zero, hour),
+            Jitter = section.Span("jitter", standard.Jitter, TimeSpan.Zero, hour),
+        };
+        section.End();
+        return disk;
     }
 
     private static FlockOptions Rules(Section root)

@@ -68,6 +68,20 @@ public sealed class StarvationTests
     [Fact]
     public void A_node_whose_socket_is_full_of_garbage_stays_a_member() => AssertHolds("flood-overrun", 1);
 
+    /// <summary>Every beat was answered with a claim, and a leader asked for support faster than it read it: nobody led for long, ever.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Slow_nodes_that_start_together_come_to_a_leader_that_keeps_its_lease(ulong seed) =>
+        Assert.InRange(AssertHolds("starved-start", seed).Awaited[0].Seconds!.Value, 1, 45);
+
+    /// <summary>The founder outbid a rival while it waited for votes, and was then fenced in its own eyes only.</summary>
+    [Theory]
+    [InlineData(27)]
+    [InlineData(97)]
+    public void Whoever_is_elected_on_slow_disks_is_followed(ulong seed) => AssertHolds("slow-disks", seed);
+
     /// <summary>Each asked again before it had read the answer, and told again what the others had not come to yet.</summary>
     [Fact]
     public void Slow_nodes_that_start_together_do_not_drown_each_other_in_repeats()
@@ -84,10 +98,11 @@ public sealed class StarvationTests
         Assert.InRange((story.World.Report.Sent - sent) / 30.0 / Nodes, 3, 5);
     }
 
-    private static void AssertHolds(string name, ulong seed)
+    private static RunResult AssertHolds(string name, ulong seed)
     {
         var result = new ScenarioRun(ScenarioLibrary.Read(name), seed).Run(TestContext.Current.CancellationToken);
         Assert.Empty(result.Violations);
         Assert.Empty(result.Failures);
+        return result;
     }
 }

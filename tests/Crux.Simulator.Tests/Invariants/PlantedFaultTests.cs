@@ -192,6 +192,14 @@ public sealed class PlantedFaultTests
     }
 
     [Fact]
+    public void A_leader_that_holds_a_lease_and_is_not_followed_as_elected_is_found()
+    {
+        var run = new ScenarioRun(Small with { RunOn = Span(40) }, 1);
+        run.World.Leaders.Falsifies = (node, fence) => node == 3 ? null : fence;
+        AssertFound(run.Run(TestContext.Current.CancellationToken), Invariant.LeaseFollowed);
+    }
+
+    [Fact]
     public void A_clone_that_nobody_made_is_found()
     {
         using var story = Started(new SimulationOptions { Seed = 1, KeepsGoing = true });

@@ -78,7 +78,7 @@ public sealed class ScenarioReaderTests
         var heard = new SortedDictionary<string, string>(StringComparer.Ordinal);
         string[] steps = [.. StepReader.Words.Select(it => $$"""{ "do": "{{it.Word}}"{{(it.Kind == StepKind.Loss ? ", \"inbound\": 1" : "")}} }""")];
         var full = $$"""
-            { "network": { "burst": {} }, "powerOn": {}, "racks": [{}], "flocks": [{}], "rules": {}, "expect": {}, "timeline": [{{string.Join(", ", steps)}}, { "do": "network", "network": {} }] }
+            { "network": { "burst": {} }, "disk": {}, "powerOn": {}, "racks": [{}], "flocks": [{}], "rules": {}, "expect": {}, "timeline": [{{string.Join(", ", steps)}}, { "do": "network", "network": {} }] }
             """;
         ScenarioReader.Read("mine.json", Encoding.UTF8.GetBytes(full), (key, what) => heard[key] = what);
         var undocumented = heard.Keys.Where(key => !IsNested(key) && !document.Contains($"| `{Shown(key)}` |", StringComparison.Ordinal)).ToList();
@@ -102,7 +102,7 @@ public sealed class ScenarioReaderTests
 
     // Objects and lists have no row: their keys have. Where a step changes the network, the keys are those at the top.
     private static bool IsNested(string key) =>
-        key is "network" or "network.burst" or "powerOn" or "racks" or "flocks" or "rules" or "expect" or "timeline" || key.StartsWith("timeline.network", StringComparison.Ordinal);
+        key is "network" or "network.burst" or "disk" or "powerOn" or "racks" or "flocks" or "rules" or "expect" or "timeline" || key.StartsWith("timeline.network", StringComparison.Ordinal);
 
     // Their row says in words what a default and a range can't.
     private static bool IsTold(string key) => key.StartsWith("rules.", StringComparison.Ordinal) || key.StartsWith("racks.", StringComparison.Ordinal)

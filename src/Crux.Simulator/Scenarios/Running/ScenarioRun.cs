@@ -30,6 +30,7 @@ public sealed class ScenarioRun
     private readonly Deeds _deeds;
     private readonly Operator _operator;
     private readonly KeyWatch _keys;
+    private readonly LeaseWatch _leases;
     private readonly List<AwaitedTime> _awaited = [];
     private readonly List<string> _failures = [];
     private readonly Stopwatch _wall = Stopwatch.StartNew();
@@ -56,6 +57,7 @@ public sealed class ScenarioRun
         _chronicle = new Chronicle(_world);
         _measures = new Measures(_world, hasColdStart: !scenario.StartsSettled);
         (_operator, _keys) = (new Operator(_world, scenario), new KeyWatch(_world));
+        _leases = new LeaseWatch(_world, scenario.RestWithin);
         _deeds = new Deeds(_world, new NodePicker(_world, scenario, _random), _random, _chronicle, _operator, hasRacks: scenario.Racks.Count > 1);
     }
 
@@ -161,6 +163,7 @@ public sealed class ScenarioRun
             }
             _chronicle.Look();
             _keys.Look();
+            _leases.Look(_disturbedAt);
             if (_chronicle.Points is [.., var point])
                 Progress?.Invoke(point);
             LookForRest();

@@ -36,6 +36,7 @@ internal static class WorldOfScenario
             ScatteredContacts = scenario.Contacts,
             Addresses = Math.Max(Grain, (addresses + Grain - 1) / Grain * Grain),
             Network = scenario.Network,
+            Disk = scenario.Disk ?? new(),
             Flock = scenario.Rules,
             WatchesViews = scenario.Nodes <= MostWatched,
             Ciphers = scenario.RealCrypto ? new AesFrameCipherSource() : new PlainFrameCipherSource(),
