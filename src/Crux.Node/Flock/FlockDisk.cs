@@ -16,6 +16,12 @@ internal sealed class FlockDisk(FlockStore store, TimeProvider time, FlockReport
     /// <summary>The longest pause between two tries.</summary>
     public static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
 
+    /// <summary>A vote that takes longer to write is worth a warning: not much longer, and nobody is elected (ADR 0050).</summary>
+    public static readonly TimeSpan SlowVote = TimeSpan.FromSeconds(1);
+
+    /// <summary>Least time between two such warnings.</summary>
+    public static readonly TimeSpan WarningPeriod = TimeSpan.FromMinutes(1);
+
     private readonly ConcurrentQueue<(DurableKind Kind, ulong Ticket)> _done = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<DurableKind, string> _stuck = new();
@@ -23,6 +29,7 @@ internal sealed class FlockDisk(FlockStore store, TimeProvider time, FlockReport
     private readonly Dictionary<DurableKind, Task> _writing = [];
     private readonly HashSet<DurableKind> _underWay = [];
     private readonly Dictionary<DurableKind, TaskCompletionSource> _awaited = [];
+    private long? _warnedAt;
 
     /// <summary>What can't be written for now, each in a sentence, in the order of kinds. From any thread.</summary>
     public IReadOnlyList<string> Stuck => [.. _stuck.OrderBy(it => it.Key).Select(it => it.Value)];
@@ -87,7 +94,10 @@ internal sealed class FlockDisk(FlockStore store, TimeProvider time, FlockReport
         {
             try
             {
+                var began = time.GetTimestamp();
                 store.Write(write.Kind, write.Content.Span);
+                if (write.Kind == DurableKind.Vote)
+                    WarnIfSlow(time.GetElapsedTime(began));
                 _stuck.TryRemove(write.Kind, out _);
                 _done.Enqueue((write.Kind, write.Ticket));
                 done();
@@ -108,5 +118,13 @@ internal sealed class FlockDisk(FlockStore store, TimeProvider time, FlockReport
                 return;
             }
         }
+    }
+
+    private void WarnIfSlow(TimeSpan took)
+    {
+        if (took <= SlowVote || (_warnedAt is { } last && time.GetElapsedTime(last) < WarningPeriod))
+            return;
+        _warnedAt = time.GetTimestamp();
+        reporter.LogSlowVote(store.PathOf(DurableKind.Vote), took.TotalSeconds);
     }
 }

@@ -2,6 +2,7 @@ using Crux.Machines.Flock;
 using Crux.Machines.Flock.Durable;
 using Crux.Node.Flock;
 using Crux.Simulator.Confab;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Crux.Node.Tests.Flock;
 
@@ -32,6 +33,28 @@ public sealed class FlockDiskTests : IDisposable
         Assert.Empty(disk.Stuck);
         store.Dispose();
         Assert.Equal([1], FlockStore.Open(_directory["state"], new BlocId("lab"), "alpha").Memory.Of(DurableKind.Vote)!.Value.ToArray());
+    }
+
+    [Theory]
+    [InlineData(0.5, 0)]
+    [InlineData(2, 1)]
+    public async Task Votes_that_are_slow_to_write_are_warned_of_once(double seconds, int warnings)
+    {
+        using var rung = new SemaphoreSlim(0);
+        await using var network = new SimulatedNetwork(1, TimeProvider.System).Open(NetAddress.V4(0x0A420001, 23123), []);
+        using var reporter = new FlockReporter(_logs, "node1", network, new FlockCounters(), () => throw new InvalidOperationException());
+        // So much passes between any two looks at the clock.
+        var time = new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromSeconds(seconds) };
+        await using var disk = new FlockDisk(FlockStore.Open(_directory["state"], new BlocId("lab"), "alpha"), time, reporter, () => rung.Release());
+
+        for (var ticket = 1UL; ticket <= 3; ticket++)
+        {
+            disk.Begin(new DurableWrite(DurableKind.Vote, ticket, new byte[] { 1 }));
+            await rung.WaitAsync(TestContext.Current.CancellationToken);
+            Assert.True(disk.TryTakeDone(out _));
+        }
+
+        Assert.Equal(warnings, _logs.Lines.Count(line => line.Contains("no leader is elected", StringComparison.Ordinal)));
     }
 
     public void Dispose() => _directory.Dispose();
