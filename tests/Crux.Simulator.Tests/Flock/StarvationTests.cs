@@ -76,6 +76,12 @@ public sealed class StarvationTests
     public void Slow_nodes_that_start_together_come_to_a_leader_that_keeps_its_lease(ulong seed) =>
         Assert.InRange(AssertHolds("starved-start", seed).Awaited[0].Seconds!.Value, 1, 45);
 
+    /// <summary>Who had neither key nor leader took the notices of two lineages by turns, and pushed each at once: a thousand datagrams a second, for ever.</summary>
+    [Theory]
+    [InlineData(39)]
+    [InlineData(50)]
+    public void Slow_nodes_of_two_lineages_do_not_drown_in_notices_of_keys(ulong seed) => AssertHolds("starved-start", seed);
+
     /// <summary>The founder outbid a rival while it waited for votes, and was then fenced in its own eyes only.</summary>
     [Theory]
     [InlineData(27)]

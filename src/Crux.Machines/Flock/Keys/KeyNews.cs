@@ -58,7 +58,9 @@ internal sealed class KeyNews(FlockState state, Mail mail)
     /// <summary>The notice is new.</summary>
     public void Push()
     {
-        (_pushLeft, _pushDue, _busyUntil) = (PushRounds, state.Now, state.Now + BusyAfter);
+        // To who has neither key nor leader, the notices of two lineages are news by turns. Pushed at once each time, they would fill a slow flock's sockets for good.
+        _pushDue = state.Pace.IsSlowed ? Instant.Max(_pushDue, state.Now) : state.Now;
+        (_pushLeft, _busyUntil) = (PushRounds, state.Now + BusyAfter);
         _compareDue = Instant.Min(_compareDue, state.Now + state.Random.Next(BusyPeriod));
     }
 
@@ -70,7 +72,7 @@ internal sealed class KeyNews(FlockState state, Mail mail)
         if (_pushLeft > 0 && state.Now >= _pushDue)
         {
             _pushLeft--;
-            _pushDue = state.Now + PushPeriod;
+            _pushDue = state.Now + state.Pace.AtLeastTwoTurns(PushPeriod);
             for (var i = 0; i < Math.Min(Fanout, state.View.ReachableCount); i++)
             {
                 if (Anybody() is { } member)
