@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Crux.Machines.Flock.Keys;
 
 namespace Crux.Simulator.Flock;
@@ -8,10 +7,6 @@ public sealed class PlainFrameCipherSource : IFrameCipherSource
 {
     private const int BlockBytes = 64;
     private const byte InnerPad = 0x36, OuterPad = 0x5C;
-
-    // The library looks its algorithms up by name for each new HMAC key, which takes several times as long as the hashing.
-    [ThreadStatic]
-    private static IncrementalHash? _sha;
 
     /// <inheritdoc/>
     public IFrameCipher Create(ReadOnlySpan<byte> key) => new PlainFrameCipher(key);
@@ -33,8 +28,6 @@ public sealed class PlainFrameCipherSource : IFrameCipherSource
         for (var i = 0; i < key.Length; i++)
             padded[i] ^= key[i];
         text.CopyTo(padded[BlockBytes..]);
-        var sha = _sha ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        sha.AppendData(padded);
-        sha.GetHashAndReset(hash);
+        QuickSha256.Hash(padded, hash);
     }
 }
