@@ -229,11 +229,13 @@ internal sealed partial class Shard
     private void Flush(SimulatedNode node)
     {
         node.HasActed = true;
-        foreach (var write in _outbox.Writes)
-            Push(node, Now + node.Disk.Begin(write).Ticks, SimulatedEventKind.Written, node.Index, node.Boots, checked((int)write.Ticket));
+        // By index: all empty lists share one enumerator, and write to it, so that threads would take its memory from each other at every event.
+        var (writes, events) = (_outbox.Writes, _outbox.Events);
+        for (var i = 0; i < writes.Count; i++)
+            Push(node, Now + node.Disk.Begin(writes[i]).Ticks, SimulatedEventKind.Written, node.Index, node.Boots, checked((int)writes[i].Ticket));
         SendAll(node);
-        foreach (var raised in _outbox.Events)
-            Tell(node, _world.Falsifies?.Invoke(node.Index, raised) ?? raised);
+        for (var i = 0; i < events.Count; i++)
+            Tell(node, _world.Falsifies?.Invoke(node.Index, events[i]) ?? events[i]);
         if (_outbox.Dropped > 0)
             throw Failure($"{node.Name} made more than {FlockOutbox.MaxDatagrams} datagrams in one step.");
         _outbox.Clear();
