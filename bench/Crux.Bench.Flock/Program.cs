@@ -69,7 +69,8 @@ bool Carry()
         var (wall, carried) = (Stopwatch.StartNew(), false);
         if (ledger.Former is { Count: 0 })
             Console.WriteLine("There is nothing to carry over: all runs are of this code.");
-        foreach (var code in ledger.Former.TakeWhile(_ => wall.Elapsed < asked.Budget))
+        // What the older codes had is mostly here once the newest one's runs are, and that is no news.
+        foreach (var code in ledger.Former.TakeWhile(_ => wall.Elapsed < asked.Budget).Where(code => !carried || chosen.Any(batch => ledger.FormerOf(batch, code).Count > 0)))
         {
             carried |= new Succession(chosen, ledger, code, CodeIdentity.OfSources, asked.Budget - wall.Elapsed).Carry(
                 (batch, seed, atMost) => batch.Run(seed, batch.IsLarge ? asked.Parallel : 1, atMost, stopping.Token), Console.WriteLine);
