@@ -34,10 +34,15 @@ public static unsafe class Prefetch
         From(Unsafe.As<T[], nint>(ref array) + ArrayHeadBytes + ((nint)index * Unsafe.SizeOf<T>()), 1);
     }
 
+    /// <summary>The first so many elements of an array.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void Elements<T>(T[] array, int count) => Lines(array, 2 + (count * Unsafe.SizeOf<T>() / LineBytes));
+
+    // Into the second cache: the first has room for few lines under way, and a hint that finds none waits as a load does.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void From(nint address, int lines)
     {
         for (var line = 0; Sse.IsSupported && line < lines; line++)
-            Sse.Prefetch0((void*)(address + (line * LineBytes)));
+            Sse.Prefetch1((void*)(address + (line * LineBytes)));
     }
 }

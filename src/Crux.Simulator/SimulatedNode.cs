@@ -41,7 +41,7 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
     {
         (Index, Address, Credentials, _seed) = (index, address, credentials, seed);
         // What every event needs is made first, and so lies next to the node.
-        (Chance, View, Backlog) = (new SeededRandom(Mix.Two(seed, 5)), new(), new());
+        (Chance, Backlog, View) = (new SeededRandom(Mix.Two(seed, 5)), new(), new());
         _signer = new SimulatedSigner(Mix.Two(keySeed, 1));
         Id = NodeId.FromPublicKey(_signer.PublicKey.Span);
         Disk = new SimulatedDisk(Mix.Two(seed, 4));

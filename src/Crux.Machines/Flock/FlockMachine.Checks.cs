@@ -87,8 +87,9 @@ public sealed partial class FlockMachine
     {
         ArgumentNullException.ThrowIfNull(members);
         Enter(now, outbox);
-        var sections = new Codec.WireReader(members.Sections);
-        _census.Learn(ref sections, _state.Self.Address, isSpread: false);
+        if (!Gossip.Sections.TryRead(new Codec.WireReader(members.Sections), outbox.Scratch.Sections, null, out var sections))
+            throw new InvalidOperationException("The recollection's records can't be read back.");
+        _census.Learn(sections, _state.Self.Address, isSpread: false);
         _state.View.ForgetInflux();
         _scanner.BackOff(_census.FoundAt);
         if (_state.View.LiveCount > _state.Options.AcquaintedMembers)

@@ -124,13 +124,13 @@ public sealed partial class FlockMachine : IDisposable
             _state, observers, _election.Fenced, _keys,
             ofEveryCall:
             [
-                new(_state, 11), new(_state.Gate, 12), new(_state.Gate.Cookies, 12), new(_state.BlobsWanted, 1), new(mail, 10), new(_rumors, 9), new(_census, 5), new(detection, 3),
-                new(_detector, 5), new(_settlement, 3), new(exchange, 5), new(_clones, 2), new(_reception, 4), new(_state.Random, 1), new(_state.Me, 3),
+                new(_state, 13), new(_state.Gate, 14), new(_state.Gate.Cookies, 12), new(_state.BlobsWanted, 3), new(mail, 3), new(_rumors, 9), new(_census, 5), new(detection, 3),
+                new(_detector, 5), new(_settlement, 3), new(exchange, 5), new(_clones, 2), new(_reception, 5), new(_state.Random, 1), new(_state.Me, 3),
             ],
             ofEveryStep:
             [
-                new(_leadership, 18), new(_keys, 20), new(_state.Admission, 4), new(alarms, 4), new(_roll, 3), new(detection, 32), new(callbacks, 4), new(pendingSeal, 5), new(_election.Roll, 12),
-                new(_refounding, 2), new(_births, 3), new(_foreigners, 3), new(_scanner, 9), new(_snapshots, 2), new(_probation, 3),
+                new(observers, 10), new(_leadership, 18), new(_keys, 20), new(_state.Admission, 4), new(alarms, 4), new(_roll, 3), new(detection, 32), new(callbacks, 4), new(pendingSeal, 5),
+                new(_election.Roll, 12), new(_refounding, 2), new(_births, 3), new(_foreigners, 3), new(_scanner, 9), new(_snapshots, 2), new(_probation, 3),
             ]);
         _ranAt = now;
         NextDeadline = now;

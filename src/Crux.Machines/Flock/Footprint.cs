@@ -14,6 +14,11 @@ public sealed class Footprint
     /// <summary>Lines of memory that it takes itself.</summary>
     public const int Lines = 7;
 
+    /// <summary>A longer datagram is mostly about many blocks, and brings members.</summary>
+    private const int ShortBytes = 160;
+
+    private const int ObserverLines = 27;
+
     private readonly FlockState _state;
     private readonly Observers _observers;
     private readonly FencedElection _election;
@@ -39,13 +44,21 @@ public sealed class Footprint
     {
         if (datagram.Length >= Codec.FrameHeader.SizeBytes)
             _state.Gate.Senders.FetchPlace(Codec.FrameHeader.Read(datagram).Salt);
-        _state.View.Blocks.FetchPlace(BlockId.Of(from));
+        if (datagram.Length <= ShortBytes)
+        {
+            _state.View.Blocks.FetchPlace(BlockId.Of(from));
+            return;
+        }
+        _state.View.Blocks.FetchPlaces();
+        _state.Gate.FetchOwn();
+        Prefetch.Lines(_observers, ObserverLines);
     }
 
     /// <summary>The parts that a step asks whether anything is due. Only the machine knows when it takes one.</summary>
     internal void FetchStep()
     {
         Fetch(_ofEveryStep);
+        _state.Gate.FetchOwn();
         Prefetch.Lines(_observers.BeatTargets, 2);
         Prefetch.Lines(_state.Gate.Ring.Active, 4);
         foreach (var subject in _observers.Beating)

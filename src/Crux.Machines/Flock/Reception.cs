@@ -26,6 +26,8 @@ internal sealed class Reception(
     public bool TryTake(NetAddress from, ReadOnlySpan<byte> datagram, out RejectReason reason)
     {
         (IsPlain, WasHello) = (false, false);
+        // A hint and no more: the sender's block comes while the frame is opened.
+        state.View.Blocks.Fetch(BlockId.Of(from));
         var isOpen = state.Gate.TryOpen(state.Now, from, datagram, state.Outbox.Scratch.Opened, out var header, out var payload, out reason);
         // A doubt about this node may lie seconds back in its socket, or have found no room. Not for a beat: those that are behind would keep each other so.
         if (state.Pace.IsBehind && !(isOpen && payload is [(byte)MessageKind.Beat, ..]))
@@ -243,9 +245,9 @@ internal sealed class Reception(
     {
         _claims.Clear();
         GossipCodec.ReadClaims(ref reader, _claims);
-        if (reader.Failed || !GossipCodec.AreSections(reader, state.View.Blocks))
+        if (!Sections.TryRead(reader, state.Outbox.Scratch.Sections, state.View.Blocks, out var sections))
             return false;
-        census.Learn(ref reader, sender.Address, isSpread: true);
+        census.Learn(sections, sender.Address, isSpread: true);
         exchange.Correct(sender, census.Outdated);
         foreach (var claim in _claims)
             leadership.Learn(claim, sender.Address);

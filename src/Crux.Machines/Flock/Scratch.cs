@@ -12,11 +12,11 @@ internal sealed class Scratch
     /// <summary>The payload that is being written.</summary>
     public byte[] Draft { get; } = new byte[FrameHeader.MaxPayloadBytes];
 
-    /// <summary>The slots of <see cref="Arrivals"/>.</summary>
-    public byte[] Slots { get; } = new byte[BlockId.Slots];
+    /// <summary>Room for its <see cref="Gossip.Sections"/>.</summary>
+    public List<Gossip.RecordSection> Sections { get; } = [];
 
-    /// <summary>Their salts.</summary>
-    public ulong[] Salts { get; } = new ulong[BlockId.Slots];
+    /// <summary>Whom they brought.</summary>
+    public ArrivalList Arrivals { get; } = new();
 
     /// <summary>What a comparison of views found that the other lacks.</summary>
     public List<(BlockId Block, SlotSet Slots)> ToSend { get; } = [];

@@ -10,7 +10,7 @@ internal sealed partial class Shard
     /// <summary>Fewer nodes than this stay in the processor's caches.</summary>
     private const int ManyNodes = 128;
 
-    private const int NodeLines = 10;
+    private const int NodeLines = 11;
     private const int MachineLines = 5;
 
     private void Foresee()

@@ -36,12 +36,9 @@ internal sealed class Residents(AddressPlaces places)
     /// <summary>Whether nodes of this flock, and of no other, are or were at the addresses of all these; false also where it takes <see cref="Holds"/> to tell.</summary>
     public bool HoldsAll(in Arrivals arrivals, int flock)
     {
-        if (!places.TryFind(arrivals.AddressOf(0), out var first) || !places.TryFind(arrivals.AddressOf(arrivals.Count - 1), out _))
-            return false;
-        var block = (int)first - arrivals.Slots[0];
-        foreach (var slot in arrivals.Slots)
+        foreach (var address in arrivals.Addresses)
         {
-            if (_flocks[block + slot] != flock + 1)
+            if (!places.TryFind(address, out var place) || _flocks[place] != flock + 1)
                 return false;
         }
         return true;

@@ -106,9 +106,14 @@ public sealed class FormingStories
         for (; members > 0; members -= BlockId.Slots)
         {
             var block = State.View.BlockFor(BlockId.Of(NetAddress.V4(0x0A00_0000 + (++_blocks << 8), 1)));
-            byte[] slots = [.. Enumerable.Range(0, Math.Min(members, BlockId.Slots)).Select(slot => (byte)slot)];
-            ulong[] salts = [.. slots.Select(slot => Mix.Two(_blocks, slot))];
-            State.View.Enter(block, slots.Aggregate(default(SlotSet), (set, slot) => set.Or(SlotSet.Of(slot))), new Arrivals(block.Id, slots, salts));
+            var (slots, arrivals) = (default(SlotSet), new ArrivalList());
+            for (var slot = 0; slot < Math.Min(members, BlockId.Slots); slot++)
+            {
+                slots.Add(slot);
+                arrivals.Add(block.Id.Slot((byte)slot), Mix.Two(_blocks, (ulong)slot));
+            }
+            State.View.Enter(block, slots, arrivals.From(0));
+            State.View.Announce(arrivals.From(0));
         }
     }
 

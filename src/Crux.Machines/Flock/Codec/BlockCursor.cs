@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Crux.Machines.Flock.Membership;
 
 namespace Crux.Machines.Flock.Codec;
@@ -15,36 +16,43 @@ internal struct BlockCursor
     private const byte Same = 1;
     private const byte Beside = byte.MaxValue;
 
-    private BlockId _last;
+    // The last id, in parts: one is changed for each block, and to read them as one right after that would stall the processor.
+    private ulong _high;
+    private ulong _low;
+    private ushort _port;
     private bool _hasBegun;
 
+    private readonly BlockId Last => new(_high, _low, _port);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Write(ref WireWriter writer, BlockId block)
     {
-        var form = _hasBegun ? FormOf(_last, block) : Whole;
+        var form = _hasBegun ? FormOf(Last, block) : Whole;
         writer.Byte(form);
         if (form == Whole)
             RecordCodec.WriteBlock(ref writer, block);
         else if (form == Beside)
             RecordCodec.WriteLow(ref writer, block);
-        (_last, _hasBegun) = (block, true);
+        (_high, _low, _port, _hasBegun) = (block.High, block.Low, block.Port, true);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public BlockId Read(ref WireReader reader)
     {
         var step = reader.Byte();
         if (step == Whole)
-            _last = RecordCodec.ReadBlock(ref reader);
+            (_high, _low, _port) = RecordCodec.ReadBlock(ref reader);
         else if (_hasBegun && step == Beside)
-            _last = _last with { Low = RecordCodec.ReadLow(ref reader) };
+            _low = RecordCodec.ReadLow(ref reader);
         else if (_hasBegun)
-            _last = _last with { Low = _last.Low + step - Same };
+            _low = _low + step - Same;
         else
             reader.Fail();
         // A step beyond the last block of a /64: it would have addresses of another one.
-        if (_last.Low >> (8 * RecordCodec.LowBytes) != 0)
+        if (_low >> (8 * RecordCodec.LowBytes) != 0)
             reader.Fail();
         _hasBegun = true;
-        return _last;
+        return Last;
     }
 
     /// <summary>About how many bytes ids take that come after one another; what stands at the beginning of a message apart.</summary>

@@ -36,8 +36,14 @@ internal sealed class Newcomers
             _times.Enqueue((_lastAt = now, _next));
         }
         // Its length is a power of two.
-        foreach (var salt in salts)
-            _came[_next++ & (_came.Length - 1)] = salt;
+        while (!salts.IsEmpty)
+        {
+            var room = _came.AsSpan((int)_next & (_came.Length - 1));
+            var count = Math.Min(salts.Length, room.Length);
+            salts[..count].CopyTo(room);
+            salts = salts[count..];
+            _next += count;
+        }
         _first = Math.Max(_first, _next - Max);
         _isSorted = false;
     }

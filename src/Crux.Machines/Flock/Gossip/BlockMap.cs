@@ -42,9 +42,9 @@ internal readonly record struct BlockMap(BlockId Block, uint Hash, SlotSet Slots
     }
 
     /// <summary>A byte for each slot; the reader has to know how many.</summary>
-    public static void WriteList(ref WireWriter writer, SlotSet slots)
+    public static void WriteList(ref WireWriter writer, in SlotSet slots)
     {
-        for (var slot = slots.Next(0); slot >= 0; slot = slots.Next(slot + 1))
+        foreach (var slot in slots.Ascending)
             writer.Byte((byte)slot);
     }
 

@@ -1,6 +1,5 @@
 using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Election;
-using Crux.Machines.Flock.Membership;
 
 namespace Crux.Machines.Flock.Gossip;
 
@@ -32,17 +31,5 @@ internal static class GossipCodec
             message.Fail();
         for (; left > 0 && !message.Failed; left--)
             claims.Add(LeaderClaim.Read(ref message));
-    }
-
-    /// <summary>Whether nothing but whole sections follows. Nothing is believed of a message before; meanwhile the blocks that it is about are fetched.</summary>
-    public static bool AreSections(WireReader message, BlockIndex? blocks = null)
-    {
-        var cursor = default(BlockCursor);
-        while (!message.AtEnd && !message.Failed)
-        {
-            var block = RecordSection.Read(ref message, ref cursor).Block;
-            blocks?.Fetch(block);
-        }
-        return !message.Failed;
     }
 }

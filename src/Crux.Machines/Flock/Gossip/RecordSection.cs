@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using System.Numerics;
+using System.Runtime.CompilerServices;
 using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Membership;
 
@@ -9,7 +9,7 @@ namespace Crux.Machines.Flock.Gossip;
 /// Records of one block as they travel: which slots, in which lives, then their salts in the order of the slots. Where all are in one
 /// life, as nearly always, that is said once, and a record takes little more than its salt.
 /// </summary>
-internal ref struct RecordSection
+internal struct RecordSection
 {
     /// <summary>A block, what follows, a bitmap, one life.</summary>
     public const int MaxHeadBytes = BlockCursor.MaxBytes + 1 + 1 + SlotSet.SizeBytes;
@@ -22,13 +22,15 @@ internal ref struct RecordSection
     private const int MaxCounted = CountMask - 1;
 
     private SlotSet _slots;
-    private int _slot;
+    private BlockId _block;
     private bool _isMixed;
-    private (uint Incarnation, RecordStatus Status) _life;
-    private WireReader _lives;
-    private ReadOnlySpan<byte> _salts;
+    private bool _areFresh;
 
-    public BlockId Block { get; private set; }
+    // Where its lives and its salts begin: so many bytes before the end of the message.
+    private int _livesLeft;
+    private int _saltsLeft;
+
+    public readonly BlockId Block => _block;
 
     /// <summary>Of which slots.</summary>
     public readonly SlotSet Slots => _slots;
@@ -36,25 +38,27 @@ internal ref struct RecordSection
     /// <summary>How often its records are to be passed on.</summary>
     public int Hops { get; private set; }
 
-    /// <summary>Reads one; <see cref="WireReader.Failed"/> says whether it is whole, and only then its records may be asked for.</summary>
-    public static RecordSection Read(ref WireReader reader, ref BlockCursor cursor)
+    /// <summary>Becomes the one that follows a block's id; <see cref="WireReader.Failed"/> says whether it is whole, and only then its records may be asked for.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void Read(BlockId block, ref WireReader reader)
     {
-        var section = new RecordSection { Block = cursor.Read(ref reader) };
         var head = reader.Byte();
-        (section.Hops, section._isMixed) = (head >> HopsShift, (head & Mixed) != 0);
-        section._slots = (head & CountMask) > MaxCounted ? BlockMap.ReadSlots(ref reader) : BlockMap.ReadSlots(ref reader, head & CountMask);
-        var count = section._slots.Count;
-        section._lives = reader;
-        for (var lives = section._isMixed ? count : 1; lives > 0; lives--)
-            section._life = RecordCodec.ReadLife(ref reader);
-        section._salts = reader.Take(count * sizeof(ulong));
-        return section;
+        (_block, Hops, _isMixed) = (block, head >> HopsShift, (head & Mixed) != 0);
+        _slots = (head & CountMask) > MaxCounted ? BlockMap.ReadSlots(ref reader) : BlockMap.ReadSlots(ref reader, head & CountMask);
+        var count = _slots.Count;
+        _livesLeft = reader.Left;
+        _areFresh = !_isMixed && RecordCodec.ReadLife(ref reader) is (MemberRecord.FirstLife, RecordStatus.Alive);
+        for (var lives = _isMixed ? count : 0; lives > 0; lives--)
+            RecordCodec.ReadLife(ref reader);
+        _saltsLeft = reader.Left;
+        reader.Take(count * sizeof(ulong));
     }
 
     /// <summary>Writes records of a block, as many as fit; what was written leaves <paramref name="slots"/>.</summary>
     public static void Write(ref WireWriter writer, ref BlockCursor cursor, ViewBlock block, ref SlotSet slots, int hops)
     {
-        var isMixed = !block.AreFresh(slots) && !AreAlike(block, slots);
+        var areFresh = block.AreFresh(slots);
+        var isMixed = !areFresh && !AreAlike(block, slots);
         var count = slots.Count;
         if (count > RoomFor(writer.Room, isMixed) is var isCut && isCut)
             count = RoomFor(writer.Room, isMixed);
@@ -69,7 +73,9 @@ internal ref struct RecordSection
             BlockMap.WriteSlots(ref writer, now);
         else
             BlockMap.WriteList(ref writer, now);
-        for (var slot = now.Next(0); slot >= 0; slot = isMixed ? now.Next(slot + 1) : -1)
+        if (areFresh)
+            RecordCodec.WriteLife(ref writer, MemberRecord.FirstLife, RecordStatus.Alive);
+        for (var slot = areFresh ? -1 : now.Next(0); slot >= 0; slot = isMixed ? now.Next(slot + 1) : -1)
             RecordCodec.WriteLife(ref writer, block.IncarnationAt(slot), block.StatusAt(slot));
         block.WriteSalts(now, writer.Next(count * sizeof(ulong)));
     }
@@ -82,52 +88,31 @@ internal ref struct RecordSection
         RecordCodec.WriteInBlock(ref writer, record);
     }
 
-    /// <summary>
-    /// Tells a section that brings nothing but arrivals and what is held already from any other, before <see cref="Next"/> was called.
-    /// </summary>
+    /// <summary>Tells a section that brings nothing but arrivals and what is held already from any other.</summary>
+    /// <param name="message">What it was read from.</param>
     /// <param name="block">What is held; null where nothing is.</param>
-    /// <param name="slots">Room for the slots of a block.</param>
-    /// <param name="salts">Room for its salts.</param>
-    /// <param name="arrivals">Those of whom nothing is held; perhaps none.</param>
-    public readonly bool TrySift(ViewBlock? block, Span<byte> slots, Span<ulong> salts, out Arrivals arrivals)
+    /// <param name="arrivals">Gets those of whom nothing is held; where it is another section, perhaps some of them.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public readonly bool TrySift(ReadOnlySpan<byte> message, ViewBlock? block, ArrivalList arrivals)
     {
-        arrivals = default;
         var held = block is null ? default : _slots.And(block.Held);
-        if (_isMixed || _life != (MemberRecord.FirstLife, RecordStatus.Alive) || (!held.IsEmpty && !block!.AreFresh(held)))
+        if (!_areFresh || (!held.IsEmpty && !block!.AreFresh(held)))
             return false;
-        var count = 0;
-        var rest = _salts;
-        for (var word = 0; word < SlotSet.Words; word++)
+        var at = message.Length - _saltsLeft;
+        foreach (var slot in _slots.Ascending)
         {
-            for (var bits = _slots[word]; bits != 0; bits &= bits - 1, rest = rest[sizeof(ulong)..])
-            {
-                var (slot, salt) = ((word << 6) + BitOperations.TrailingZeroCount(bits), BinaryPrimitives.ReadUInt64BigEndian(rest));
-                if (!held.Has(slot))
-                    (slots[count], salts[count++]) = ((byte)slot, salt);
-                else if (block!.SaltAt(slot) != salt)
-                    return false;
-            }
+            var salt = BinaryPrimitives.ReadUInt64BigEndian(message[at..]);
+            at += sizeof(ulong);
+            if (block is null || !block.Held.Has(slot))
+                arrivals.Add(_block.Slot((byte)slot), salt);
+            else if (block.SaltAt(slot) != salt)
+                return false;
         }
-        arrivals = new Arrivals(Block, slots[..count], salts[..count]);
         return true;
     }
 
-    /// <summary>The next record; false after the last.</summary>
-    public bool Next(out int slot, out Life life)
-    {
-        slot = _slots.Next(_slot);
-        if (slot < 0)
-        {
-            life = default;
-            return false;
-        }
-        _slot = slot + 1;
-        if (_isMixed)
-            _life = RecordCodec.ReadLife(ref _lives);
-        life = new Life(BinaryPrimitives.ReadUInt64BigEndian(_salts), _life.Incarnation, _life.Status);
-        _salts = _salts[sizeof(ulong)..];
-        return true;
-    }
+    /// <summary>Its records one by one, from the message that it was read from.</summary>
+    public readonly Records RecordsIn(ReadOnlySpan<byte> message) => new(_slots, _isMixed, message[^_livesLeft..], message[^_saltsLeft..]);
 
     // So many surely fit: a few in a list, many as a bitmap.
     private static int RoomFor(int room, bool isMixed)
@@ -150,5 +135,26 @@ internal ref struct RecordSection
                 return false;
         }
         return true;
+    }
+
+    /// <summary>Goes through the records of a section.</summary>
+    internal ref struct Records(SlotSet slots, bool isMixed, ReadOnlySpan<byte> lives, ReadOnlySpan<byte> salts)
+    {
+        private WireReader _lives = new(lives);
+        private WireReader _salts = new(salts);
+        private (uint Incarnation, RecordStatus Status) _life;
+        private int _next;
+
+        /// <summary>The next record; false after the last.</summary>
+        public bool Next(out int slot, out Life life)
+        {
+            (slot, life) = (slots.Next(_next), default);
+            if (slot < 0)
+                return false;
+            if (isMixed || _next == 0)
+                _life = RecordCodec.ReadLife(ref _lives);
+            (_next, life) = (slot + 1, new Life(_salts.UInt64(), _life.Incarnation, _life.Status));
+            return true;
+        }
     }
 }

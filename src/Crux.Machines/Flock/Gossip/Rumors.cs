@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Election;
 using Crux.Machines.Flock.Membership;
@@ -35,9 +36,11 @@ internal sealed class Rumors(FlockState state, Mail mail)
 
     public const int MaxDatagramsPerRound = 8;
 
+    private const int NewsLines = 4;
+
     // Put in the order of their blocks for each round.
     private readonly List<BlockNews> _news = [];
-    private readonly Stack<BlockNews> _reserve = [];
+    private readonly List<BlockNews> _reserve = [];
     private int _count;
 
     // Of the block whose turn it is, in this round.
@@ -97,6 +100,17 @@ internal sealed class Rumors(FlockState state, Mail mail)
             news.Tell(slots.First(early), hops, Rounds);
     }
 
+    /// <summary>Has the processor fetch where news of these sections would be noted.</summary>
+    public void Fetch(ReadOnlySpan<RecordSection> sections)
+    {
+        var unused = _reserve.Count;
+        foreach (ref readonly var section in sections)
+        {
+            if (section.Hops > 0)
+                Prefetch.Lines(state.View.FindBlock(section.Block)?.News ?? (unused > 0 ? _reserve[--unused] : null), NewsLines);
+        }
+    }
+
     public void Tell(LeaderClaim claim)
     {
         _claims.RemoveAll(other => other.Claim.Leader == claim.Leader && other.Claim.Salt == claim.Salt);
@@ -111,9 +125,9 @@ internal sealed class Rumors(FlockState state, Mail mail)
             return;
         _lastRound = state.Now;
         foreach (var news in _news)
-            Prefetch.Lines(news, 4);
+            Prefetch.Lines(news, NewsLines);
         foreach (var news in _news)
-            Prefetch.Lines(news.Block, 5);
+            Prefetch.Lines(news.Block, BlockIndex.RecordLines);
         ChooseTargets();
         _news.Sort(static (one, other) => one.Block!.Id.CompareTo(other.Block!.Id));
         var (next, hops) = (0, GossipCodec.Everywhere);
@@ -160,7 +174,8 @@ internal sealed class Rumors(FlockState state, Mail mail)
 
     private BlockNews NewsOf(ViewBlock block)
     {
-        var news = _reserve.TryPop(out var used) ? used : new BlockNews();
+        var news = _reserve is [.., var used] ? used : new BlockNews();
+        CollectionsMarshal.SetCount(_reserve, Math.Max(0, _reserve.Count - 1));
         (news.Block, block.News) = (block, news);
         _news.Add(news);
         return news;
@@ -179,7 +194,7 @@ internal sealed class Rumors(FlockState state, Mail mail)
             }
             (news.Block!.News, news.Block) = (null, null);
             if (_reserve.Count < MaxReserve)
-                _reserve.Push(news);
+                _reserve.Add(news);
         }
         _news.RemoveRange(kept, _news.Count - kept);
     }

@@ -252,12 +252,12 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     private void Fetch(ViewPart part)
     {
         for (var place = 0; place < state.View.Blocks.Count; place++)
-            Prefetch.Lines(LiveIn(part, place), 4);
+            Prefetch.Lines(LiveIn(part, place), BlockIndex.RecordLines);
     }
 
     // The block at a place of the view, if it belongs to the part and somebody lives there.
     private ViewBlock? LiveIn(ViewPart part, int place) =>
-        state.View.Blocks is var blocks && blocks.LiveAt(place) > 0 && part.Holds(blocks.IdAt(place)) ? blocks[place] : null;
+        state.View.Blocks is var blocks && blocks.LiveAt(place) > 0 && part.Holds(blocks.LotAt(place)) ? blocks[place] : null;
 
     // Whoever asks says which life of its slot it is in and what its view comes to: a member that has not heard of it yet can answer it.
     private WireWriter Begin(MessageKind kind)

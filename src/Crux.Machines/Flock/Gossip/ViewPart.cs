@@ -1,5 +1,4 @@
 using Crux.Machines.Flock.Codec;
-using Crux.Machines.Flock.Membership;
 
 namespace Crux.Machines.Flock.Gossip;
 
@@ -39,5 +38,6 @@ internal readonly record struct ViewPart(byte Bits, ushort Index)
         writer.UInt16(Index);
     }
 
-    public bool Holds(BlockId block) => (block.Key >> 32 & ((1UL << Bits) - 1)) == Index;
+    /// <summary>Whether a block belongs to it, by its <see cref="Membership.BlockId.LotOf"/>.</summary>
+    public bool Holds(ushort lot) => (lot & ((1 << Bits) - 1)) == Index;
 }

@@ -155,6 +155,9 @@ internal sealed class FrameGate : IDisposable
         return TryOpenWith(now, from, datagram, header, known, joinFloor, generation, epoch, room, out payload, out reason);
     }
 
+    /// <summary>Has the processor fetch what the next frame is sealed with.</summary>
+    public void FetchOwn() => _own.FetchCipher();
+
     /// <summary>Whether a boot has spoken with a key of the flock's own.</summary>
     public bool HasKeys(ulong salt) => _senders.Peek(salt) is { HasKeys: true };
 

@@ -1,33 +1,27 @@
 namespace Crux.Machines.Flock.Membership;
 
 /// <summary>
-/// Members of one block that come into a view together: reachable, in their first life, and at addresses of which nothing was held. That is
+/// Members that come into a view together: reachable, in their first life, and at addresses of which nothing was held. That is
 /// what nine in ten changes of a view are.
 /// </summary>
 public readonly ref struct Arrivals
 {
-    private readonly BlockId _block;
-
-    internal Arrivals(BlockId block, ReadOnlySpan<byte> slots, ReadOnlySpan<ulong> salts)
+    internal Arrivals(ReadOnlySpan<NetAddress> addresses, ReadOnlySpan<ulong> salts)
     {
-        _block = block;
-        Slots = slots;
+        Addresses = addresses;
         Salts = salts;
     }
 
     /// <summary>How many they are; a witness hears of one at least.</summary>
-    public int Count => Slots.Length;
+    public int Count => Addresses.Length;
 
-    /// <summary>The last bytes of their addresses, which differ in nothing else; ascending.</summary>
-    public ReadOnlySpan<byte> Slots { get; }
+    /// <summary>Where they live, in the order in which they came.</summary>
+    public ReadOnlySpan<NetAddress> Addresses { get; }
 
     internal ReadOnlySpan<ulong> Salts { get; }
 
-    /// <summary>Where one of them lives.</summary>
-    public NetAddress AddressOf(int index) => _block.Slot(Slots[index]);
-
     /// <summary>The coming of one of them, as any other change is told.</summary>
-    public LifeChange ChangeOf(int index) => new(AddressOf(index), MemberRecord.FirstLife, Salts[index], IsLive: true, IsEvicted: false, null, 0);
+    public LifeChange ChangeOf(int index) => new(Addresses[index], MemberRecord.FirstLife, Salts[index], IsLive: true, IsEvicted: false, null, 0);
 
-    internal MemberRecord RecordOf(int index) => new(AddressOf(index), MemberRecord.FirstLife, RecordStatus.Alive, Salts[index]);
+    internal MemberRecord RecordOf(int index) => new(Addresses[index], MemberRecord.FirstLife, RecordStatus.Alive, Salts[index]);
 }

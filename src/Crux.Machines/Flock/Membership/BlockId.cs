@@ -13,6 +13,9 @@ internal readonly record struct BlockId(ulong High, ulong Low, ushort Port) : IC
     /// <summary>A fixed hash of the block.</summary>
     public ulong Key => Mix.Three(High, Low, Port);
 
+    /// <summary>What deals the block with this <see cref="Key"/> out to a part of a view.</summary>
+    public static ushort LotOf(ulong key) => (ushort)(key >> 32);
+
     public static BlockId Of(NetAddress address) => new(address.High, address.Low >> 8, address.Port);
 
     public static byte SlotOf(NetAddress address) => (byte)address.Low;

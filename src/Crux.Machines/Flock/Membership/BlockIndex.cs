@@ -8,11 +8,15 @@ namespace Crux.Machines.Flock.Membership;
 /// </summary>
 internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
 {
+    /// <summary>Lines of memory in which a block's records lie.</summary>
+    public const int RecordLines = 5;
+
     private const int BlockLines = 6;
+    private const int MaxFetched = 128;
 
     private readonly Dictionary<BlockId, ViewBlock> _byId = [];
     private ViewBlock[] _blocks = [];
-    private (short Live, short Reachable)[] _counts = [];
+    private (short Live, short Reachable, ushort Lot)[] _counts = [];
     private ViewBlock? _last;
 
     // The first block where none is missing up to the last: then a block's place follows from its number.
@@ -25,6 +29,9 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
     public BlockId IdAt(int place) => _unbrokenFrom is { } first ? first with { Low = first.Low + (ulong)place } : _blocks[place].Id;
 
     public int LiveAt(int place) => _counts[place].Live;
+
+    /// <summary>The <see cref="BlockId.LotOf"/> of the block at a place.</summary>
+    public ushort LotAt(int place) => _counts[place].Lot;
 
     public ArraySegment<ViewBlock>.Enumerator GetEnumerator() => new ArraySegment<ViewBlock>(_blocks, 0, Count).GetEnumerator();
 
@@ -42,18 +49,7 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
     }
 
     /// <summary>Where a block stands, or would.</summary>
-    public int PlaceOf(BlockId id)
-    {
-        if (_unbrokenFrom is { } first && TryPlace(first, id, out var place))
-            return place;
-        var (low, high) = (0, Count);
-        while (low < high)
-        {
-            var middle = (low + high) >>> 1;
-            (low, high) = _blocks[middle].Id.CompareTo(id) < 0 ? (middle + 1, high) : (low, middle);
-        }
-        return low;
-    }
+    public int PlaceOf(BlockId id) => _unbrokenFrom is { } first && TryPlace(first, id, out var place) ? place : Search(id);
 
     public void Add(ViewBlock block)
     {
@@ -109,8 +105,31 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
             Prefetch.Element(_blocks, place);
     }
 
+    /// <summary>Has it fetch where all are looked up, unless they are too many to be needed at once.</summary>
+    public void FetchPlaces()
+    {
+        if (Count > MaxFetched)
+            return;
+        Prefetch.Elements(_blocks, Count);
+        Prefetch.Elements(_counts, Count);
+    }
+
     /// <summary>Has it fetch a block, if that is held.</summary>
     public void Fetch(BlockId id) => Prefetch.Lines(Find(id), BlockLines);
+
+    /// <summary>The same without acquaintances and blobs.</summary>
+    public void FetchRecords(BlockId id) => Prefetch.Lines(Find(id), RecordLines);
+
+    private int Search(BlockId id)
+    {
+        var (low, high) = (0, Count);
+        while (low < high)
+        {
+            var middle = (low + high) >>> 1;
+            (low, high) = _blocks[middle].Id.CompareTo(id) < 0 ? (middle + 1, high) : (low, middle);
+        }
+        return low;
+    }
 
     // All from one place on.
     private void Move(int from, int to)
@@ -120,7 +139,7 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
         Count += to - from;
     }
 
-    private static (short, short) CountsOf(ViewBlock block) => ((short)block.LiveCount, (short)block.ReachableCount);
+    private static (short, short, ushort) CountsOf(ViewBlock block) => ((short)block.LiveCount, (short)block.ReachableCount, BlockId.LotOf(block.Key));
 
     private bool TryPlace(BlockId first, BlockId id, out int place)
     {

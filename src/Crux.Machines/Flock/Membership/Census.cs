@@ -83,38 +83,61 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
         }
     }
 
-    /// <summary>Takes records from <paramref name="informant"/> up to the message's end: <see cref="GossipCodec.AreSections"/> found them whole.</summary>
-    public void Learn(ref WireReader sections, NetAddress informant, bool isSpread)
+    /// <summary>Takes records from <paramref name="informant"/>.</summary>
+    public void Learn(in Sections sections, NetAddress informant, bool isSpread)
     {
         Outdated.Clear();
-        var cursor = default(BlockCursor);
-        var scratch = state.Outbox.Scratch;
-        while (!sections.AtEnd)
+        if (isSpread)
+            rumors.Fetch(sections.All);
+        var arrivals = state.Outbox.Scratch.Arrivals;
+        arrivals.Count = 0;
+        foreach (ref readonly var section in sections.All)
         {
-            var section = RecordSection.Read(ref sections, ref cursor);
-            var (block, hops) = (state.View.FindBlock(section.Block), isSpread ? section.Hops : 0);
             // While a flock forms, hundreds of thousands of records come to each node, and nearly all are held already, or new and well.
-            if (!section.TrySift(block, scratch.Slots, scratch.Salts, out var arrivals) || arrivals.Count > state.View.Room)
-                Learn(ref section, informant, hops);
-            else if (arrivals.Count > 0)
-                Enter(block ??= state.View.BlockFor(section.Block), section.Slots.Without(block.Held), arrivals, hops);
+            var hops = isSpread ? section.Hops : 0;
+            var isTaken = TryEnter(section, sections.Bytes, arrivals, hops);
+            if (!isTaken || arrivals.IsFull)
+                Announce(arrivals);
+            if (!isTaken)
+                Learn(section, sections.Bytes, informant, hops);
         }
+        Announce(arrivals);
     }
 
-    private void Enter(ViewBlock block, in SlotSet slots, in Arrivals arrivals, int hops)
+    private bool TryEnter(in RecordSection section, ReadOnlySpan<byte> message, ArrivalList arrivals, int hops)
     {
+        var (view, before) = (state.View, arrivals.Count);
+        var block = view.FindBlock(section.Block);
+        if (!section.TrySift(message, block, arrivals) || arrivals.Count - before > view.Room)
+        {
+            arrivals.Count = before;
+            return false;
+        }
+        if (arrivals.Count == before)
+            return true;
         // Up to a size news is told more often, and the first of them may come before it is reached.
-        var early = Math.Clamp(Rumors.MediumFlock - state.View.LiveCount, 0, arrivals.Count);
-        state.View.Enter(block, slots, arrivals);
-        (ChangedAt, FoundAt) = (state.Now, state.Now);
+        var early = Math.Clamp(Rumors.MediumFlock - view.LiveCount, 0, arrivals.Count - before);
+        block ??= view.BlockFor(section.Block);
+        var slots = section.Slots.Without(block.Held);
+        view.Enter(block, slots, arrivals.From(before));
         rumors.Tell(block, slots, hops, early);
+        return true;
     }
 
-    private void Learn(ref RecordSection section, NetAddress informant, int hops)
+    private void Announce(ArrivalList arrivals)
+    {
+        if (arrivals.Count == 0)
+            return;
+        state.View.Announce(arrivals.From(0));
+        (ChangedAt, FoundAt, arrivals.Count) = (state.Now, state.Now, 0);
+    }
+
+    private void Learn(in RecordSection section, ReadOnlySpan<byte> message, NetAddress informant, int hops)
     {
         var block = state.View.FindBlock(section.Block);
+        var records = section.RecordsIn(message);
         var ended = default(SlotSet);
-        while (section.Next(out var slot, out var life))
+        while (records.Next(out var slot, out var life))
         {
             var isHeld = block?.Held.Has(slot) == true;
             if (isHeld && life.CompareTo(block!.LifeAt(slot)) <= 0 && !IsMine(section.Block, slot))

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics;
@@ -23,13 +24,8 @@ internal struct SlotSet
     /// <summary>The set of one slot.</summary>
     public static SlotSet Of(int slot) => Of(Vector256.Equals(Vector256<ulong>.Indices, Vector256.Create((ulong)(slot >> 6))) & Vector256.Create(1UL << (slot & 63)));
 
-    public static SlotSet Read(ref WireReader reader)
-    {
-        var set = default(SlotSet);
-        for (var word = 0; word < Words; word++)
-            set[word] = reader.UInt64();
-        return set;
-    }
+    // As one vector: who reads as one what was written word by word waits until all has reached the cache.
+    public static SlotSet Read(ref WireReader reader) => Of(Vector256.Create(reader.UInt64(), reader.UInt64(), reader.UInt64(), reader.UInt64()));
 
     public readonly void Write(ref WireWriter writer)
     {
@@ -107,7 +103,37 @@ internal struct SlotSet
 
     public readonly bool Equals(in SlotSet other) => Bits == other.Bits;
 
+    /// <summary>Its slots; a loop over the set itself would give its words.</summary>
+    [UnscopedRef]
+    public readonly Enumerator Ascending => new(in this);
+
     private readonly Vector256<ulong> Bits => Unsafe.BitCast<SlotSet, Vector256<ulong>>(this);
 
     private static SlotSet Of(Vector256<ulong> bits) => Unsafe.BitCast<Vector256<ulong>, SlotSet>(bits);
+
+    /// <summary>Goes through the words that have slots, and no others: most sets have one slot or two, and a loop over all words is mispredicted for each.</summary>
+    [method: MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal ref struct Enumerator(ref readonly SlotSet set)
+    {
+        private readonly ref readonly SlotSet _set = ref set;
+        private uint _words = (~Vector256.Equals(set.Bits, Vector256<ulong>.Zero)).ExtractMostSignificantBits();
+        private ulong _bits;
+        private int _first;
+
+        public readonly int Current => _first + BitOperations.TrailingZeroCount(_bits);
+
+        public readonly Enumerator GetEnumerator() => this;
+
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        public bool MoveNext()
+        {
+            if ((_bits &= _bits - 1) != 0)
+                return true;
+            if (_words == 0)
+                return false;
+            var word = BitOperations.TrailingZeroCount(_words) & (Words - 1);
+            (_words, _bits, _first) = (_words & (_words - 1), _set[word], word << 6);
+            return true;
+        }
+    }
 }

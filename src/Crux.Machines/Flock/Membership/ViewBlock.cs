@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
@@ -77,14 +76,8 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
     public Span<ulong> SaltsOf(in SlotSet slots, Span<ulong> room)
     {
         var (shared, count) = (slots.Without(_known).IsEmpty ? known : null, 0);
-        for (var word = 0; word < SlotSet.Words; word++)
-        {
-            for (var bits = slots[word]; bits != 0; bits &= bits - 1)
-            {
-                var slot = (word << 6) + BitOperations.TrailingZeroCount(bits);
-                room[count++] = shared is null ? SaltAt(slot) : shared[slot];
-            }
-        }
+        foreach (var slot in slots.Ascending)
+            room[count++] = shared is null ? SaltAt(slot) : shared[slot];
         return room[..count];
     }
 
@@ -161,7 +154,7 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
         _known.Add(slots);
         for (var i = 0; i < arrivals.Count; i++)
         {
-            var (slot, salt) = (arrivals.Slots[i], arrivals.Salts[i]);
+            var (slot, salt) = (BlockId.SlotOf(arrivals.Addresses[i]), arrivals.Salts[i]);
             if (shared is null || shared[slot] != salt || salt == 0)
                 Write(slot, salt, incarnation);
             hash += MemberRecord.HashOf(Key, slot, new Life(salt, incarnation, RecordStatus.Alive));

@@ -256,15 +256,23 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
     /// <summary>The block, made where nothing is held of it yet; for <see cref="Enter"/>, which must follow.</summary>
     public ViewBlock BlockFor(BlockId id) => FindBlock(id) ?? AddBlock(id);
 
-    /// <summary>Takes in members of whose slots nothing is held; there must be room. As <see cref="Put"/> for each, for less.</summary>
+    /// <summary>
+    /// Takes in members of whose slots nothing is held; there must be room. With <see cref="Announce"/>, which must follow before the view
+    /// is changed otherwise, it is as <see cref="Put"/> for each, for less.
+    /// </summary>
     public void Enter(ViewBlock block, in SlotSet slots, in Arrivals arrivals)
     {
         Hash += block.Enter(slots, arrivals);
         _blocks.Recount(block);
-        Growth.Note(Now, LiveCount + 1);
-        _influx.Note(Now, arrivals.Count);
         LiveCount += arrivals.Count;
         ReachableCount += arrivals.Count;
+    }
+
+    /// <summary>Tells of all that have entered since the last time, one at least.</summary>
+    public void Announce(Arrivals arrivals)
+    {
+        Growth.Note(Now, LiveCount - arrivals.Count + 1);
+        _influx.Note(Now, arrivals.Count);
         var ahead = 0;
         foreach (var salt in arrivals.Salts)
             ahead += MemberRecord.PriorityOf(salt) < _myPriority ? 1 : 0;

@@ -180,10 +180,10 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
             return false;
         _claims.Clear();
         GossipCodec.ReadClaims(ref reader, _claims);
-        if (reader.Failed || !GossipCodec.AreSections(reader))
+        if (!Sections.TryRead(reader, state.Outbox.Scratch.Sections, null, out var sections))
             return false;
         // A newcomer passes on nothing of what it learns here: to everyone else it is old.
-        census.Learn(ref reader, from, isSpread: false);
+        census.Learn(sections, from, isSpread: false);
         foreach (var claim in _claims)
             leadership.Learn(claim, from);
         return true;

@@ -95,8 +95,7 @@ public sealed class RoundTrips
         var claims = new List<LeaderClaim>();
         GossipCodec.ReadClaims(ref reader, claims);
         Assert.Equal([claim.Digest], claims.Select(read => read.Digest));
-        Assert.True(GossipCodec.AreSections(reader));
-        Assert.Equal(addresses.Select(address => (view.Find(address)!.Record, 0)).Append((view.Find(addresses[0])!.Record, 5)), RecordsIn(ref reader));
+        Assert.Equal(addresses.Select(address => (view.Find(address)!.Record, 0)).Append((view.Find(addresses[0])!.Record, 5)), RecordsIn(reader));
     }
 
     [Theory]
@@ -115,25 +114,22 @@ public sealed class RoundTrips
             var writer = new WireWriter(new byte[GossipCodec.RoomForRecord + _random.Next(400)]);
             var cursor = default(BlockCursor);
             RecordSection.Write(ref writer, ref cursor, block, ref left, hops: 3);
-            var reader = new WireReader(writer.Written);
-            Assert.True(GossipCodec.AreSections(reader));
-            read.AddRange(RecordsIn(ref reader));
-            Assert.False(GossipCodec.AreSections(new WireReader(writer.Written[..^1])));
+            read.AddRange(RecordsIn(new WireReader(writer.Written)));
+            Assert.False(Sections.TryRead(new WireReader(writer.Written[..^1]), [], null, out _));
         }
         Assert.Equal(Enumerable.Range(0, BlockId.Slots).Where(slot => block.Held.Has(slot)).Select(slot => (block[slot], 3)), read.OrderBy(entry => BlockId.SlotOf(entry.Record.Address)));
     }
 
-    private static List<(MemberRecord Record, int Hops)> RecordsIn(ref WireReader reader)
+    private static List<(MemberRecord Record, int Hops)> RecordsIn(WireReader reader)
     {
-        var records = new List<(MemberRecord Record, int Hops)>();
-        var cursor = default(BlockCursor);
-        while (!reader.AtEnd)
+        Assert.True(Sections.TryRead(reader, [], null, out var sections));
+        var all = new List<(MemberRecord Record, int Hops)>();
+        foreach (var section in sections.All)
         {
-            var section = RecordSection.Read(ref reader, ref cursor);
-            while (section.Next(out var slot, out var life))
-                records.Add((new MemberRecord(section.Block.Slot((byte)slot), life.Incarnation, life.Status, life.Salt), section.Hops));
+            for (var records = section.RecordsIn(sections.Bytes); records.Next(out var slot, out var life);)
+                all.Add((new MemberRecord(section.Block.Slot((byte)slot), life.Incarnation, life.Status, life.Salt), section.Hops));
         }
-        return records;
+        return all;
     }
 
     [Fact]

@@ -114,7 +114,10 @@ public sealed class SlotSetTests
                 Assert.Fail($"Slot {slot}: has {set.Has(slot)}, rank {set.Rank(slot)}, next {set.Next(slot)}; the model has {model[slot]}, {rank}, {Array.IndexOf(model, true, slot)}.");
             rank += model[slot] ? 1 : 0;
         }
-        Assert.Equal(rank, set.Count);
+        var seen = 0;
+        foreach (var slot in set.Ascending)
+            Assert.Equal(set.At(seen++), slot);
+        Assert.Equal((rank, rank), (set.Count, seen));
         Assert.Equal(rank == 0, set.IsEmpty);
         Assert.Equal(-1, set.Next(BlockId.Slots));
         Assert.Equal(-1, set.At(rank));

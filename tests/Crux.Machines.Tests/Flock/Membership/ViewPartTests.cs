@@ -15,10 +15,10 @@ public sealed class ViewPartTests
     {
         var blocks = Blocks(200);
         foreach (var block in blocks)
-            Assert.Single(Enumerable.Range(0, 1 << bits), index => new ViewPart(bits, (ushort)index).Holds(block.Id));
+            Assert.Single(Enumerable.Range(0, 1 << bits), index => new ViewPart(bits, (ushort)index).Holds(BlockId.LotOf(block.Key)));
         // Dealt out by a hash: no part of a few is empty of hundreds.
         if (bits <= 3)
-            Assert.All(Enumerable.Range(0, 1 << bits), index => Assert.Contains(blocks.Select(block => block.Id), new ViewPart(bits, (ushort)index).Holds));
+            Assert.All(Enumerable.Range(0, 1 << bits), index => Assert.Contains(blocks.Select(block => BlockId.LotOf(block.Key)), new ViewPart(bits, (ushort)index).Holds));
     }
 
     [Theory]
