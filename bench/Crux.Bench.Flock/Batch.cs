@@ -75,7 +75,7 @@ internal sealed class Batch(string key, ScenarioFile scenario, int wanted, Sorte
             return null;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(atMost);
-        var wall = Stopwatch.StartNew();
+        var (wall, stolen) = (Stopwatch.StartNew(), StealTime.Now);
         try
         {
             var run = new ScenarioRun(scenario, seed, Math.Min(workers, ScenarioRun.MaxWorkers)) { Progress = point => Ticker?.Reached(key, seed, point.Seconds) };
@@ -86,7 +86,8 @@ internal sealed class Batch(string key, ScenarioFile scenario, int wanted, Sorte
             return new SavedRun(
                 Code, key, seed, Math.Round(wall.Elapsed.TotalSeconds, 1), Math.Round(result.Nodes * result.VirtualSeconds), measured,
                 [.. result.Violations.Take(3).Select(it => it.ToString())], [.. result.Failures.Take(3)],
-                result.TraceHash.ToString("x16", CultureInfo.InvariantCulture), Checkers: CodeIdentity.OfCheckers, RanOn: Machine.Processors);
+                result.TraceHash.ToString("x16", CultureInfo.InvariantCulture), Checkers: CodeIdentity.OfCheckers, RanOn: Machine.Processors,
+                StolenPercent: StealTime.Now.PercentSince(stolen));
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {

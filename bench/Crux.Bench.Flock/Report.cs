@@ -89,7 +89,7 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
             target.What,
             Promise(target),
             measured.Count > 0 ? target.Counts == Counts.Least ? Number(measured.Min()) : target.Counts == Counts.Sum ? Sum(target, measured, runs)
-                : Spreads(target, measured, runs.Count - measured.Count) + (target.IsRealTime ? Where(runs) : "")
+                : Spreads(target, measured, runs.Count - measured.Count) + (target.IsRealTime ? Where(runs) + Stolen(runs) : "")
                 : batch.IsGivenUp ? Invariant($"no run ended within {batch.Slowest.TotalSeconds:0} s of real time") : runs.Count == 0 ? "not run" : "never",
             runs.Count,
             target.Seeds,
@@ -110,6 +110,10 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
     // A ledger is filled over days, and not always by one machine.
     private static string Where(IReadOnlyList<SavedRun> runs) =>
         ", on " + string.Join(" and ", runs.Select(run => run.RanOn ?? "a machine that was not noted").Distinct(StringComparer.Ordinal));
+
+    // On a shared machine it says more about a run's real time than its seed does.
+    private static string Stolen(IReadOnlyList<SavedRun> runs) => runs.All(run => run.StolenPercent is not null) && runs.Any(run => run.StolenPercent > 0)
+        ? Invariant($"; steal time {runs.Min(run => run.StolenPercent)} to {runs.Max(run => run.StolenPercent)} %, {runs.MaxBy(run => run.WallSeconds)!.StolenPercent} % in the slowest") : "";
 
     private static bool IsAdopted(SavedRun run) => run.RanUnder is not null;
 

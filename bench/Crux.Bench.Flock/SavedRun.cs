@@ -15,9 +15,11 @@ namespace Crux.Bench.Flock;
 /// <param name="RanUnder">The sources that truly ran, where later ones have adopted it: see <see cref="CarryOver"/>.</param>
 /// <param name="Checkers">What judged it; null in ledgers of before that was kept. See <see cref="CodeIdentity.OfCheckers"/>.</param>
 /// <param name="RanOn">The processors whose real time it took; null in ledgers of before that was kept.</param>
+/// <param name="StolenPercent">What a hypervisor gave to others of their time meanwhile; null in ledgers of before that was kept.</param>
 internal sealed record SavedRun(
     string Code, string Batch, ulong Seed, double WallSeconds, double NodeSeconds, SortedDictionary<string, double?> Figures, IReadOnlyList<string> Broken, IReadOnlyList<string> Failed,
-    string? Trace = null, string? RanUnder = null, string? Checkers = null, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? RanOn = null)
+    string? Trace = null, string? RanUnder = null, string? Checkers = null, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? RanOn = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? StolenPercent = null)
 {
     /// <summary>What it is called among the <see cref="CarryOver.Sample"/>.</summary>
     public string Name() => FormattableString.Invariant($"{Batch} seed {Seed}");

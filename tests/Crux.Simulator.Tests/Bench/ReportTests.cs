@@ -43,6 +43,16 @@ public sealed class ReportTests : IDisposable
         Assert.Single(Text().Split('\n'), line => line.Contains("Abacus", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void Real_time_says_what_a_hypervisor_took_of_it()
+    {
+        var stolen = StealTime.Parse("cpu  400 0 30 100 0 0 10 260 50 0").PercentSince(StealTime.Parse("cpu  300 0 20 100 0 0 0 180 0 0"));
+        Add([1], run => run with { WallSeconds = 60, Figures = Figures(60), StolenPercent = stolen });
+        Add([2], run => run with { WallSeconds = 28, Figures = Figures(28), StolenPercent = 2 });
+        Add([3], run => run with { WallSeconds = 55, Figures = Figures(55), StolenPercent = 45 });
+        Assert.Contains("; steal time 2 to 45 %, 40 % in the slowest |", Text(), StringComparison.Ordinal);
+    }
+
     /// <summary>A run that takes too long is given up and leaves no line: thirty others were as good as the promised ones.</summary>
     [Fact]
     public void A_promise_about_thirty_seeds_holds_when_those_very_thirty_ran()
