@@ -26,22 +26,21 @@ internal static class Flood
     {
         await using var flock = await LabFlock.CreateAsync(Nodes + 1, cancellationToken);
         var (nodes, stranger) = (flock.Nodes.Take(Nodes).ToList(), flock.Nodes[Nodes]);
-        var ear = stranger.Host.Start("overhear", Programs.Load, ["overhear", "--bind", $"{stranger.Host.Address}:23123", "--sources", "2"]);
+        var ear = stranger.Host.Start("overhear", Programs.Load, ["overhear", "--bind", $"{stranger.Host.Address}:23123"]);
         foreach (var node in nodes)
             node.Start();
         await flock.WhenWholeAsync(nodes, LabFlock.Patience, cancellationToken);
         var leader = await flock.LeaderAsync(nodes[0]);
-        // Not the leader: that others follow it is no sign that it hears.
-        var target = nodes.First(node => node != leader);
+        // One is all that is surely overheard: those who have found each other share the search.
+        if (await ear.WaitForExitAsync(LabFlock.Patience, cancellationToken) != 0 || ear.Out.Trim().Split(' ') is not [var overheard, var copy])
+            throw new InvalidOperationException($"Nobody was overheard.\n{ear.Story}");
+        // Not the leader: that others follow it is no sign that it hears. Nor who was overheard: a node lets go at once what claims to be its own.
+        var target = nodes.First(node => node != leader && node.Host.Address.ToString() != overheard);
         var server = new LoadServer(target, "galumph2_3");
         await LabFlock.WhenListedAsync(nodes, [server], LabFlock.Patience, cancellationToken);
         var caller = new LoadCaller(nodes.First(node => node != target), "galumph2");
         await caller.CallsAsync(1_000, cancellationToken);
 
-        if (await ear.WaitForExitAsync(LabFlock.Patience, cancellationToken) != 0)
-            throw new InvalidOperationException($"Nobody was overheard.\n{ear.Story}");
-        // A node knows what claims to be its own, and lets such go at once.
-        var copy = ear.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' ')).First(words => words[0] != target.Host.Address.ToString())[1];
         var before = await RateAsync(caller, Baseline, cancellationToken);
         await WarmAsync(stranger, target, copy, cancellationToken);
         var (memory, traffic, cpu) = (target.Process.ResidentKb, await TrafficAsync(target), target.Process.CpuSeconds);

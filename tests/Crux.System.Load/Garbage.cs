@@ -27,20 +27,17 @@ internal static class Garbage
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    /// <summary>Listens where nodes look for others, and prints from whom the first frame of each of some came, and how it begins.</summary>
+    /// <summary>Listens where nodes look for others, and prints from whom the first frame came, and how it begins.</summary>
     public static int Overhear(Arguments arguments)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp) { ReceiveTimeout = (int)Patience.TotalMilliseconds };
         socket.Bind(IPEndPoint.Parse(arguments.Required("bind")));
         var buffer = new byte[2048];
-        var heard = new HashSet<IPAddress>();
-        while (heard.Count < arguments.Number("sources", 1))
-        {
-            EndPoint from = new IPEndPoint(IPAddress.Any, 0);
-            var length = socket.ReceiveFrom(buffer, ref from);
-            if (length > SenderBytes && heard.Add(((IPEndPoint)from).Address))
-                Console.Out.Write($"{((IPEndPoint)from).Address} {Convert.ToHexString(buffer, 0, SenderBytes)}\n");
-        }
+        EndPoint from = new IPEndPoint(IPAddress.Any, 0);
+        var length = 0;
+        while (length <= SenderBytes)
+            length = socket.ReceiveFrom(buffer, ref from);
+        Console.Out.Write($"{((IPEndPoint)from).Address} {Convert.ToHexString(buffer, 0, SenderBytes)}\n");
         return 0;
     }
 

@@ -54,7 +54,7 @@ static int Usage()
                find --socket PATH --selector API --loops N --calls N
                attack --socket PATH --selector API --peers IP:PORT --node-key PATH [--handshakes N] [--frames N] [--cpu-percent N]
                burn [--cpu-percent N]
-               overhear --bind IP:PORT [--sources N]
+               overhear --bind IP:PORT
                garbage --bind IP --to IP:PORT --copy HEX [--per-second N] [--seconds N] [--bytes N]
                tls --socket PATH [--runs N] [--calls N]
                streams --socket PATH --caller-socket PATH [--streams N]
