@@ -75,7 +75,7 @@ internal sealed class Batch(string key, ScenarioFile scenario, int wanted, Sorte
             return null;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(atMost);
-        var (wall, stolen) = (Stopwatch.StartNew(), StealTime.Now);
+        var (wall, before) = (Stopwatch.StartNew(), ProcessorTimes.Now);
         try
         {
             var run = new ScenarioRun(scenario, seed, Math.Min(workers, ScenarioRun.MaxWorkers)) { Progress = point => Ticker?.Reached(key, seed, point.Seconds) };
@@ -87,7 +87,7 @@ internal sealed class Batch(string key, ScenarioFile scenario, int wanted, Sorte
                 Code, key, seed, Math.Round(wall.Elapsed.TotalSeconds, 1), Math.Round(result.Nodes * result.VirtualSeconds), measured,
                 [.. result.Violations.Take(3).Select(it => it.ToString())], [.. result.Failures.Take(3)],
                 result.TraceHash.ToString("x16", CultureInfo.InvariantCulture), Checkers: CodeIdentity.OfCheckers, RanOn: Machine.Processors,
-                StolenPercent: StealTime.Now.PercentSince(stolen));
+                StolenPercent: ProcessorTimes.Now.StolenPercentSince(before));
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {

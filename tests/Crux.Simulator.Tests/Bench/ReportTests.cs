@@ -1,3 +1,4 @@
+using Crux.Bench;
 using Crux.Bench.Flock;
 
 namespace Crux.Simulator.Tests.Bench;
@@ -46,7 +47,7 @@ public sealed class ReportTests : IDisposable
     [Fact]
     public void Real_time_says_what_a_hypervisor_took_of_it()
     {
-        var stolen = StealTime.Parse("cpu  400 0 30 100 0 0 10 260 50 0").PercentSince(StealTime.Parse("cpu  300 0 20 100 0 0 0 180 0 0"));
+        var stolen = ProcessorTimes.Parse("cpu  400 0 30 100 0 0 10 260 50 0").StolenPercentSince(ProcessorTimes.Parse("cpu  300 0 20 100 0 0 0 180 0 0"));
         Add([1], run => run with { WallSeconds = 60, Figures = Figures(60), StolenPercent = stolen });
         Add([2], run => run with { WallSeconds = 28, Figures = Figures(28), StolenPercent = 2 });
         Add([3], run => run with { WallSeconds = 55, Figures = Figures(55), StolenPercent = 45 });

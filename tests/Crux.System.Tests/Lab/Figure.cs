@@ -1,4 +1,5 @@
 using System.Globalization;
+using Crux.Bench;
 
 namespace Crux.System.Tests.Lab;
 
@@ -20,10 +21,9 @@ internal sealed class Figure
     public static async Task<Figure> BeginAsync(CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(SamplePeriod);
-        var (busy, total) = ReadTimes();
+        var before = ProcessorTimes.Now;
         await timer.WaitForNextTickAsync(cancellationToken);
-        var (busyLater, totalLater) = ReadTimes();
-        return new Figure(totalLater == total ? 0 : (busyLater - busy) / (double)(totalLater - total));
+        return new Figure(ProcessorTimes.Now.BusySince(before));
     }
 
     /// <summary>Asserts that <paramref name="measured"/> is within <paramref name="promised"/>.</summary>
@@ -39,13 +39,4 @@ internal sealed class Figure
 
     /// <summary>Puts a line into the test's output.</summary>
     public static void Note(string line) => TestContext.Current.TestOutputHelper?.WriteLine(line);
-
-    private static (long Busy, long Total) ReadTimes()
-    {
-        // cpu user nice system idle iowait irq softirq steal ...
-        var fields = File.ReadLines("/proc/stat").First().Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..9]
-            .Select(field => long.Parse(field, CultureInfo.InvariantCulture)).ToArray();
-        var total = fields.Sum();
-        return (total - fields[3] - fields[4], total);
-    }
 }
