@@ -73,6 +73,9 @@ internal sealed class Batch(string key, ScenarioFile scenario, int wanted, Sorte
         // The budget may have ended since the seed was taken.
         if (atMost <= TimeSpan.Zero)
             return null;
+        // Else this run would stand still for the garbage of the one before, which is no part of its time: 'crux sim run' begins with an empty heap.
+        if (IsLarge)
+            GC.Collect();
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(atMost);
         var (wall, before) = (Stopwatch.StartNew(), ProcessorTimes.Now);
