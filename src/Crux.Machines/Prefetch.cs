@@ -26,6 +26,10 @@ public static unsafe class Prefetch
             From(Unsafe.As<object, nint>(ref target), lines);
     }
 
+    /// <summary>The line in which something begins.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void At<T>(ref readonly T target) => From((nint)Unsafe.AsPointer(in target), 1);
+
     /// <summary>One element of an array, and the length that is looked at before it.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Element<T>(T[] array, int index)

@@ -32,6 +32,9 @@ public sealed class Footprint
         (_ofEveryCall, _ofEveryStep) = (ofEveryCall.ToArray(), ofEveryStep.ToArray());
     }
 
+    /// <summary>The boot that a datagram claims to be of; 0 where it is too short.</summary>
+    public static ulong SaltOf(ReadOnlySpan<byte> datagram) => datagram.Length >= Codec.FrameHeader.SizeBytes ? Codec.FrameHeader.Read(datagram).Salt : 0;
+
     /// <summary>The parts that every call goes through.</summary>
     public void FetchParts()
     {
@@ -42,8 +45,8 @@ public sealed class Footprint
     /// <summary>What those parts look the sender of a datagram up in; a moment later, when they have come.</summary>
     public void FetchTables(NetAddress from, ReadOnlySpan<byte> datagram)
     {
-        if (datagram.Length >= Codec.FrameHeader.SizeBytes)
-            _state.Gate.Senders.FetchPlace(Codec.FrameHeader.Read(datagram).Salt);
+        Prefetch.Lines(_state.Claim, 2);
+        _state.Gate.Senders.FetchPlace(SaltOf(datagram));
         if (datagram.Length <= ShortBytes)
         {
             _state.View.Blocks.FetchPlace(BlockId.Of(from));
@@ -52,6 +55,15 @@ public sealed class Footprint
         _state.View.Blocks.FetchPlaces();
         _state.Gate.FetchOwn();
         Prefetch.Lines(_observers, ObserverLines);
+    }
+
+    /// <summary>What those tables lead to; again a moment later.</summary>
+    public void FetchEntries(NetAddress from, ReadOnlySpan<byte> datagram)
+    {
+        Prefetch.Lines(_state.Gate.Senders.Find(SaltOf(datagram)), 3);
+        _state.View.Blocks.Fetch(BlockId.Of(from));
+        if (datagram.Length > ShortBytes)
+            _observers.FetchNewcomers();
     }
 
     /// <summary>The parts that a step asks whether anything is due. Only the machine knows when it takes one.</summary>

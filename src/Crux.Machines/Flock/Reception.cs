@@ -26,8 +26,8 @@ internal sealed class Reception(
     public bool TryTake(NetAddress from, ReadOnlySpan<byte> datagram, out RejectReason reason)
     {
         (IsPlain, WasHello) = (false, false);
-        // A hint and no more: the sender's block comes while the frame is opened.
-        state.View.Blocks.Fetch(BlockId.Of(from));
+        // A hint and no more: the acquaintance's entry comes while the frame is opened.
+        state.View.FindBlock(BlockId.Of(from))?.Met.Fetch(BlockId.SlotOf(from));
         var isOpen = state.Gate.TryOpen(state.Now, from, datagram, state.Outbox.Scratch.Opened, out var header, out var payload, out reason);
         // A doubt about this node may lie seconds back in its socket, or have found no room. Not for a beat: those that are behind would keep each other so.
         if (state.Pace.IsBehind && !(isOpen && payload is [(byte)MessageKind.Beat, ..]))

@@ -3,7 +3,7 @@ using Crux.Machines.Flock.Membership;
 
 namespace Crux.Machines.Flock;
 
-/// <summary>Memory that a machine needs within one call only. It comes with the outbox, so thousands of machines with one owner need it once.</summary>
+/// <summary>Memory that a machine needs within one call only, or has done with. It comes with the outbox, so thousands of machines with one owner need it once.</summary>
 internal sealed class Scratch
 {
     /// <summary>The payload that is being read.</summary>
@@ -26,4 +26,7 @@ internal sealed class Scratch
 
     /// <summary>Blocks that are to be compared more closely.</summary>
     public List<BlockId> ToCompare { get; } = [];
+
+    /// <summary>Empty ones that are to be used again, by whichever machine comes next: never more than were in use at once.</summary>
+    public Stack<Gossip.BlockNews> SpareNews { get; } = new();
 }

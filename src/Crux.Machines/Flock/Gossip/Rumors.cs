@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Election;
 using Crux.Machines.Flock.Membership;
@@ -31,16 +30,12 @@ internal sealed class Rumors(FlockState state, Mail mail)
 
     public const int MaxRecords = 4_096;
 
-    /// <summary>Blocks for whose news there is memory at hand.</summary>
-    public const int MaxReserve = 128;
-
     public const int MaxDatagramsPerRound = 8;
 
     private const int NewsLines = 4;
 
     // Put in the order of their blocks for each round.
     private readonly List<BlockNews> _news = [];
-    private readonly List<BlockNews> _reserve = [];
     private int _count;
 
     // Of the block whose turn it is, in this round.
@@ -103,11 +98,10 @@ internal sealed class Rumors(FlockState state, Mail mail)
     /// <summary>Has the processor fetch where news of these sections would be noted.</summary>
     public void Fetch(ReadOnlySpan<RecordSection> sections)
     {
-        var unused = _reserve.Count;
         foreach (ref readonly var section in sections)
         {
             if (section.Hops > 0)
-                Prefetch.Lines(state.View.FindBlock(section.Block)?.News ?? (unused > 0 ? _reserve[--unused] : null), NewsLines);
+                Prefetch.Lines(state.View.FindBlock(section.Block)?.News, NewsLines);
         }
     }
 
@@ -174,8 +168,7 @@ internal sealed class Rumors(FlockState state, Mail mail)
 
     private BlockNews NewsOf(ViewBlock block)
     {
-        var news = _reserve is [.., var used] ? used : new BlockNews();
-        CollectionsMarshal.SetCount(_reserve, Math.Max(0, _reserve.Count - 1));
+        var news = state.Outbox.Scratch.SpareNews.TryPop(out var spare) ? spare : new BlockNews();
         (news.Block, block.News) = (block, news);
         _news.Add(news);
         return news;
@@ -193,8 +186,7 @@ internal sealed class Rumors(FlockState state, Mail mail)
                 continue;
             }
             (news.Block!.News, news.Block) = (null, null);
-            if (_reserve.Count < MaxReserve)
-                _reserve.Add(news);
+            state.Outbox.Scratch.SpareNews.Push(news);
         }
         _news.RemoveRange(kept, _news.Count - kept);
     }
@@ -207,11 +199,17 @@ internal sealed class Rumors(FlockState state, Mail mail)
             _targets.AddRange(state.View.Reachable.Where(record => !state.IsMe(record)));
             return;
         }
-        while (_targets.Count < Fanout)
+        // All that are lacking are drawn before one is looked at, so that their blocks come together.
+        Span<int> ranks = stackalloc int[Fanout];
+        while (Fanout - _targets.Count is var lacking and > 0)
         {
-            var record = state.View.AnyReachable(state.Random);
-            if (!state.IsMe(record) && !_targets.Contains(record))
-                _targets.Add(record);
+            foreach (ref var rank in ranks[..lacking])
+                state.View.Blocks.FetchAt(rank = state.Random.Next(state.View.ReachableCount));
+            foreach (var rank in ranks[..lacking])
+            {
+                if (state.View.Blocks.At(rank) is var record && !state.IsMe(record) && !_targets.Contains(record))
+                    _targets.Add(record);
+            }
         }
     }
 

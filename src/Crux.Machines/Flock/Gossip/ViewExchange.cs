@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Election;
 using Crux.Machines.Flock.Keys;
@@ -226,11 +227,15 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
         while (!reader.AtEnd && !reader.Failed)
         {
             var (id, slots) = (cursor.Read(ref reader), BlockMap.ReadSlots(ref reader));
-            if (!reader.Failed && state.View.FindBlock(id) is { } block)
-                ToSend.Add((id, slots.And(block.Held)));
+            if (reader.Failed || state.View.FindBlock(id) is not { } block)
+                continue;
+            Prefetch.Lines(block, BlockIndex.RecordLines);
+            ToSend.Add((id, slots));
         }
         if (reader.Failed)
             return false;
+        foreach (ref var wanted in CollectionsMarshal.AsSpan(ToSend))
+            wanted.Slots = wanted.Slots.And(state.View.FindBlock(wanted.Block)!.Held);
         SendRecords(peer);
         return true;
     }

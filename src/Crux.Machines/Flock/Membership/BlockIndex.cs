@@ -14,19 +14,22 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
     private const int BlockLines = 6;
     private const int MaxFetched = 128;
 
-    private readonly Dictionary<BlockId, ViewBlock> _byId = [];
     private ViewBlock[] _blocks = [];
-    private (short Live, short Reachable, ushort Lot)[] _counts = [];
-    private ViewBlock? _last;
+    private (short Live, short Reachable, ushort Lot, byte Distance)[] _counts = [];
 
-    // The first block where none is missing up to the last: then a block's place follows from its number.
-    private BlockId? _unbrokenFrom;
+    // While all lie within 256 blocks of the first, as in any /16, a block's place follows from its distance to that one.
+    private BlockId _first;
+    private SlotSet _distances;
+    private bool _isUnbroken;
+
+    // Only where they don't.
+    private Dictionary<BlockId, ViewBlock>? _scattered;
 
     public int Count { get; private set; }
 
     public ViewBlock this[int place] => _blocks[place];
 
-    public BlockId IdAt(int place) => _unbrokenFrom is { } first ? first with { Low = first.Low + (ulong)place } : _blocks[place].Id;
+    public BlockId IdAt(int place) => _scattered is null ? _first with { Low = _first.Low + _counts[place].Distance } : _blocks[place].Id;
 
     public int LiveAt(int place) => _counts[place].Live;
 
@@ -39,22 +42,14 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    public ViewBlock? Find(BlockId id)
-    {
-        if (_unbrokenFrom is { } first)
-            return TryPlace(first, id, out var place) ? _blocks[place] : null;
-        if (_last is { } last && last.Id == id)
-            return last;
-        return _byId.TryGetValue(id, out var block) ? _last = block : null;
-    }
+    public ViewBlock? Find(BlockId id) => TryPlace(id, out var place) ? _blocks[place] : _scattered?.GetValueOrDefault(id);
 
     /// <summary>Where a block stands, or would.</summary>
-    public int PlaceOf(BlockId id) => _unbrokenFrom is { } first && TryPlace(first, id, out var place) ? place : Search(id);
+    public int PlaceOf(BlockId id) => TryPlace(id, out var place) ? place : Search(id);
 
     public void Add(ViewBlock block)
     {
         var place = PlaceOf(block.Id);
-        _byId.Add(block.Id, block);
         if (Count == _blocks.Length)
         {
             Array.Resize(ref _blocks, (2 * Count) + 4);
@@ -62,20 +57,29 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
         }
         Move(place, place + 1);
         (_blocks[place], _counts[place]) = (block, CountsOf(block));
-        LookForGaps();
+        if (_scattered is not null)
+            _scattered.Add(block.Id, block);
+        else if (Count > 1 && place > 0 && IsNear(block.Id))
+            Mark(place, block.Id);
+        else
+            Survey();
     }
 
     public void Remove(ViewBlock block)
     {
         var place = PlaceOf(block.Id);
-        _byId.Remove(block.Id);
         Move(place + 1, place);
         _blocks[Count] = null!;
-        LookForGaps();
+        if (_scattered?.Remove(block.Id) != true || Count == 0 || AreNear(_blocks[0].Id, _blocks[Count - 1].Id))
+            Survey();
     }
 
     /// <summary>To be told whenever a block's members have changed.</summary>
-    public void Recount(ViewBlock block) => _counts[PlaceOf(block.Id)] = CountsOf(block);
+    public void Recount(ViewBlock block)
+    {
+        ref var counts = ref _counts[PlaceOf(block.Id)];
+        (counts.Live, counts.Reachable) = ((short)block.LiveCount, (short)block.ReachableCount);
+    }
 
     /// <summary>How many reachable members stand before an address.</summary>
     public int RankOf(NetAddress address)
@@ -89,19 +93,17 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
     /// <summary>The reachable member before which so many stand; there must be one.</summary>
     public MemberRecord At(int rank)
     {
-        var counts = _counts.AsSpan(0, Count);
-        for (var place = 0; place < counts.Length; rank -= counts[place++].Reachable)
-        {
-            if (rank < counts[place].Reachable)
-                return _blocks[place] is var block ? block[block.Reachable.At(rank)] : default;
-        }
-        throw new InvalidOperationException("The counts of the view's blocks don't add up.");
+        var block = BlockAt(ref rank);
+        return block[block.Reachable.At(rank)];
     }
+
+    /// <summary>Has the processor fetch the block of that member.</summary>
+    public void FetchAt(int rank) => Prefetch.Lines(BlockAt(ref rank), RecordLines);
 
     /// <summary>Has the processor fetch where a block is looked up.</summary>
     public void FetchPlace(BlockId id)
     {
-        if (_unbrokenFrom is { } first && TryPlace(first, id, out var place))
+        if (TryPlace(id, out var place))
             Prefetch.Element(_blocks, place);
     }
 
@@ -120,13 +122,27 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
     /// <summary>The same without acquaintances and blobs.</summary>
     public void FetchRecords(BlockId id) => Prefetch.Lines(Find(id), RecordLines);
 
+    // What is left of the rank counts within the block.
+    private ViewBlock BlockAt(ref int rank)
+    {
+        var counts = _counts.AsSpan(0, Count);
+        for (int place = 0, left = rank; place < counts.Length; left -= counts[place++].Reachable)
+        {
+            if (left >= counts[place].Reachable)
+                continue;
+            rank = left;
+            return _blocks[place];
+        }
+        throw new InvalidOperationException("The counts of the view's blocks don't add up.");
+    }
+
     private int Search(BlockId id)
     {
         var (low, high) = (0, Count);
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            (low, high) = _blocks[middle].Id.CompareTo(id) < 0 ? (middle + 1, high) : (low, middle);
+            (low, high) = IdAt(middle).CompareTo(id) < 0 ? (middle + 1, high) : (low, middle);
         }
         return low;
     }
@@ -139,19 +155,36 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
         Count += to - from;
     }
 
-    private static (short, short, ushort) CountsOf(ViewBlock block) => ((short)block.LiveCount, (short)block.ReachableCount, BlockId.LotOf(block.Key));
+    private static (short, short, ushort, byte) CountsOf(ViewBlock block) => ((short)block.LiveCount, (short)block.ReachableCount, BlockId.LotOf(block.Key), 0);
 
-    private bool TryPlace(BlockId first, BlockId id, out int place)
+    private static bool AreNear(BlockId first, BlockId id) => id.Low - first.Low < BlockId.Slots && id.High == first.High && id.Port == first.Port;
+
+    private bool IsNear(BlockId id) => AreNear(_first, id);
+
+    // False also where they are scattered.
+    private bool TryPlace(BlockId id, out int place)
     {
-        var distance = id.Low - first.Low;
-        place = (int)distance;
-        return distance < (ulong)Count && id.High == first.High && id.Port == first.Port;
+        place = (int)(id.Low - _first.Low);
+        if (!IsNear(id) || !_distances.Has(place))
+            return false;
+        if (!_isUnbroken)
+            place = _distances.Rank(place);
+        return true;
     }
 
-    private void LookForGaps()
+    private void Mark(int place, BlockId id)
     {
-        (_last, _unbrokenFrom) = (null, null);
-        if (Count > 0 && _blocks[0] is var first && TryPlace(first.Id, _blocks[Count - 1].Id, out var place) && place == Count - 1)
-            _unbrokenFrom = first.Id;
+        _counts[place].Distance = (byte)(id.Low - _first.Low);
+        _distances.Add(_counts[place].Distance);
+        _isUnbroken = _counts[Count - 1].Distance == Count - 1;
+    }
+
+    private void Survey()
+    {
+        (_first, _distances, _scattered) = (Count == 0 ? default : _blocks[0].Id, default, null);
+        if (Count > 0 && !IsNear(_blocks[Count - 1].Id))
+            _scattered = this.ToDictionary(static block => block.Id);
+        for (var place = 0; place < Count && _scattered is null; place++)
+            Mark(place, _blocks[place].Id);
     }
 }
