@@ -60,6 +60,7 @@ public sealed partial class FlockSimulation
         _nodes.Add(new SimulatedNode(index, address, credentials, Mix.Two(_options.Seed, (ulong)index), keySeed) { Flock = FlockOf(credentials), Shard = shard });
         _nodes[index].Disk.Conditions = _options.Disk;
         Plugs.Add(default);
+        _wire.Shards.Add(default);
         _wire.Attach(_nodes[index]);
         Boots.Reserve(address);
         _digests.Add(default);

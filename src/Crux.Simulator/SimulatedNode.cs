@@ -89,7 +89,7 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
     /// <summary>That of its machine, to be fetched together with that.</summary>
     public Footprint? Footprint { get; private set; }
 
-    public Plug Plug => new(Address, Wire, Shard.Number);
+    public Plug Plug => new(Address, Wire);
 
     public bool IsOn => Machine is not null;
 
@@ -146,6 +146,9 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
 
     /// <summary>The next node at the same address; -1 where there is none.</summary>
     public int NextAtAddress { get; set; } = -1;
+
+    /// <summary>Whether another node ever was at one address with it.</summary>
+    public bool HadCompany { get; set; }
 
     public NodeView View { get; }
 

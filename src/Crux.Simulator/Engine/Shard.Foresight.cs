@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Crux.Machines;
 using Crux.Machines.Flock;
 using Crux.Simulator.Time;
@@ -17,11 +18,12 @@ internal sealed partial class Shard
     {
         if (_nodes.Count < ManyNodes || _agenda.Next is not { Length: Agenda.Sight } next)
             return;
-        FetchNode(next[3]);
-        FetchMachine(next[2]);
-        FootprintOf(next[1])?.FetchParts();
-        if (next[0].Kind == SimulatedEventKind.Arrival)
-            FootprintOf(next[0])?.FetchTables(_world.Plugs[next[0].From].Address, Payloads.Read(next[0].Payload));
+        Prefetch.At(in CollectionsMarshal.AsSpan(_nodes)[next[5].Node]);
+        FetchNode(next[4]);
+        FetchMachine(next[3]);
+        FootprintOf(next[2])?.FetchParts();
+        FetchTables(next[1]);
+        FetchEntries(next[0]);
     }
 
     private void FetchNode(in SimulatedEvent coming)
@@ -43,6 +45,26 @@ internal sealed partial class Shard
         _world.Digests.Fetch(coming.Node);
         if (coming.Kind == SimulatedEventKind.Arrival)
             Payloads.FetchBytes(coming.Payload);
+    }
+
+    private void FetchTables(in SimulatedEvent coming)
+    {
+        if (coming.Kind != SimulatedEventKind.Arrival || FootprintOf(coming) is not { } footprint)
+            return;
+        var from = _world.Plugs[coming.From].Address;
+        var datagram = Payloads.Read(coming.Payload);
+        footprint.FetchTables(from, datagram);
+        _world.Ciphers.FetchPlaces(Footprint.SaltOf(datagram));
+        _world.Wire.Fetch(from);
+    }
+
+    private void FetchEntries(in SimulatedEvent coming)
+    {
+        if (coming.Kind != SimulatedEventKind.Arrival || FootprintOf(coming) is not { } footprint)
+            return;
+        var datagram = Payloads.Read(coming.Payload);
+        footprint.FetchEntries(_world.Plugs[coming.From].Address, datagram);
+        _world.Ciphers.Fetch(Footprint.SaltOf(datagram));
     }
 
     // Null where no machine will be called: a deadline that was moved, a datagram from beyond a cut.

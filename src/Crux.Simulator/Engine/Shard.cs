@@ -140,7 +140,7 @@ internal sealed partial class Shard
     public void Push(SimulatedNode source, long at, SimulatedEventKind kind, int target, int from = -1, int payload = -1)
     {
         var added = new SimulatedEvent(at, SimulatedEvent.OrderOf(source.Index, source.Thoughts++), target, from, payload, kind);
-        var shard = target == source.Index || _all.Length == 1 ? Number : _world.Plugs[target].Shard;
+        var shard = target == source.Index || _all.Length == 1 ? Number : _world.Wire.Shards[target];
         if (shard != Number && IsAmongOthers)
             _doors[shard].Mail.Enqueue(added);
         else

@@ -17,6 +17,9 @@ internal sealed class Windows : IDisposable
     /// <summary>Long enough that the shards have about as much to do, and so short that checkers see the world nearly as it was.</summary>
     private const int Latencies = 10;
 
+    /// <summary>Shards for each of several workers: with more than one, a worker that is ahead can take work off one that is behind.</summary>
+    private const int ShardsEach = 2;
+
     /// <summary>Nodes that follow each other are in one shard, so that two threads seldom write to the same line of memory.</summary>
     private const int Neighbours = 8;
 
@@ -25,6 +28,7 @@ internal sealed class Windows : IDisposable
 
     private readonly FlockSimulation _world;
     private readonly List<SimulatedNode> _nodes;
+    private readonly int _workers;
     private readonly Shard[] _shards;
     private readonly Door[] _doors;
     private readonly Lock _gate = new();
@@ -42,10 +46,10 @@ internal sealed class Windows : IDisposable
         ArgumentOutOfRangeException.ThrowIfLessThan(workers, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(workers, SimulationOptions.MaxWorkers);
         var store = new PayloadStore();
-        (_world, _nodes) = (world, nodes);
-        _shards = new Shard[workers];
+        (_world, _nodes, _workers) = (world, nodes, workers);
+        _shards = new Shard[workers == 1 ? 1 : workers * ShardsEach];
         _doors = [.. _shards.Select(static _ => new Door())];
-        for (var number = 0; number < workers; number++)
+        for (var number = 0; number < _shards.Length; number++)
             _shards[number] = new Shard(world, nodes, store, _shards, _doors, number);
     }
 
@@ -128,7 +132,7 @@ internal sealed class Windows : IDisposable
 
     private void RunTogether(long start)
     {
-        _crew ??= new Crew(_shards.Length, Work);
+        _crew ??= new Crew(_workers, Work, _world.Chore);
         foreach (var shard in _shards)
             (shard.IsAmongOthers, _doors[shard.Number].Horizon) = (true, start);
         _crew.Run();
@@ -141,22 +145,19 @@ internal sealed class Windows : IDisposable
         }
     }
 
-    // Each thread has a shard of its own, and keeps it to the window's end. The first one also sees to those whose thread has not come.
+    // A thread keeps to its own shards, whose memory it has at hand, and takes another's only where it would wait for that.
     private void Work(int worker)
     {
-        var (door, waiting) = (_doors[worker], default(SpinWait));
-        while (_failure is null && !door.TryEnter())
-            waiting.SpinOnce(sleep1Threshold: -1);
+        var waiting = default(SpinWait);
         try
         {
-            while (_failure is null && (door.Horizon < _end || (worker == 0 && !IsOver())))
+            while (_failure is null && !IsOver())
             {
-                if (_shards[worker].Advance(_end) || (worker == 0 && StandIn()))
+                if (AdvanceSome(worker * ShardsEach))
                     waiting.Reset();
                 else
                     waiting.SpinOnce(sleep1Threshold: -1);
             }
-            door.Leave();
         }
         catch (Exception error)
         {
@@ -165,11 +166,12 @@ internal sealed class Windows : IDisposable
         }
     }
 
-    private bool StandIn()
+    private bool AdvanceSome(int first)
     {
         var hasAdvanced = false;
-        for (var number = 1; number < _shards.Length; number++)
+        for (var i = 0; i < _shards.Length && (i < ShardsEach || !hasAdvanced); i++)
         {
+            var number = (first + i) % _shards.Length;
             if (!_doors[number].TryEnter())
                 continue;
             hasAdvanced |= _shards[number].Advance(_end);

@@ -1,3 +1,4 @@
+using System.Collections;
 using Crux.Machines.Flock.Membership;
 using Crux.Simulator.Network;
 
@@ -6,14 +7,12 @@ namespace Crux.Simulator.Invariants;
 /// <summary>Who ever was at which address. The flock of each can be asked a hundred million times in one history.</summary>
 internal sealed class Residents(AddressPlaces places)
 {
-    private const short Nobody = 0, Several = -1;
-
     private static readonly List<SimulatedNode> None = [];
 
     private readonly Dictionary<NetAddress, List<SimulatedNode>> _all = [];
 
-    // Numbers of flocks from 1 on, by place in the range.
-    private readonly short[] _flocks = new short[places.Count];
+    // For each flock a bit by place in the range: so little stays in the processor's cache.
+    private readonly List<BitArray> _places = [];
 
     public void Add(SimulatedNode node)
     {
@@ -23,22 +22,23 @@ internal sealed class Residents(AddressPlaces places)
             here.Add(node);
         if (!places.TryFind(node.Address, out var place))
             return;
-        ref var flock = ref _flocks[place];
-        flock = flock == Nobody || flock == node.Flock + 1 ? checked((short)(node.Flock + 1)) : Several;
+        while (_places.Count <= node.Flock)
+            _places.Add(new BitArray((int)places.Count));
+        _places[node.Flock][(int)place] = true;
     }
 
     public List<SimulatedNode> At(NetAddress address) => _all.GetValueOrDefault(address) ?? None;
 
     /// <summary>Whether a node of this flock is, or was, at an address.</summary>
     public bool Holds(NetAddress address, int flock) =>
-        places.TryFind(address, out var place) && _flocks[place] is var known and not Several ? known == flock + 1 : Held(address, flock);
+        places.TryFind(address, out var place) ? flock < _places.Count && _places[flock][(int)place] : Held(address, flock);
 
-    /// <summary>Whether nodes of this flock, and of no other, are or were at the addresses of all these; false also where it takes <see cref="Holds"/> to tell.</summary>
+    /// <summary>Whether that is so at the addresses of all these.</summary>
     public bool HoldsAll(in Arrivals arrivals, int flock)
     {
         foreach (var address in arrivals.Addresses)
         {
-            if (!places.TryFind(address, out var place) || _flocks[place] != flock + 1)
+            if (!Holds(address, flock))
                 return false;
         }
         return true;

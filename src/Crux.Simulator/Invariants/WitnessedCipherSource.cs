@@ -12,6 +12,9 @@ internal sealed class WitnessedCipherSource(IFrameCipherSource inner, Action<str
     /// <summary>Places for ciphers that all who want them have in common. A key has one place, and who finds another's there makes its own again.</summary>
     private const int MaxShared = 1 << 16;
 
+    /// <summary>The keys of one boot have their places among so many in a row: which those are is known before the key is.</summary>
+    private const int Row = 4;
+
     // A plain one is nothing but its key: a sender's is one object for its thousands of receivers, which stays in the processor's cache.
     private readonly WitnessedCipher?[]? _shared = inner is PlainFrameCipherSource ? new WitnessedCipher?[MaxShared] : null;
     private readonly Lock _gate = new();
@@ -24,10 +27,24 @@ internal sealed class WitnessedCipherSource(IFrameCipherSource inner, Action<str
         var key = NameOf(purpose, NameOf(secret, 1));
         if (_shared is null)
             return new WitnessedCipher(this, key) { Inner = inner.Derive(secret, purpose) };
-        ref var place = ref _shared[(ulong)key % MaxShared];
+        ref var place = ref _shared[RowOf(purpose.Length < sizeof(ulong) ? 0 : BinaryPrimitives.ReadUInt64BigEndian(purpose[^sizeof(ulong)..])) + (int)((ulong)key % Row)];
         if (Volatile.Read(ref place) is not { } cipher || cipher.Key != key)
             Volatile.Write(ref place, cipher = new WitnessedCipher(this, key) { Inner = inner.Derive(secret, purpose) });
         return cipher;
+    }
+
+    /// <summary>Has the processor fetch the places of a boot's ciphers.</summary>
+    public void FetchPlaces(ulong salt)
+    {
+        if (_shared is not null)
+            Prefetch.Element(_shared, RowOf(salt));
+    }
+
+    /// <summary>And then those.</summary>
+    public void Fetch(ulong salt)
+    {
+        for (var i = 0; i < Row && _shared is not null; i++)
+            Prefetch.Lines(_shared[RowOf(salt) + i], 2);
     }
 
     public void Authenticate(ReadOnlySpan<byte> key, ReadOnlySpan<byte> text, Span<byte> mac) => inner.Authenticate(key, text, mac);
@@ -41,6 +58,9 @@ internal sealed class WitnessedCipherSource(IFrameCipherSource inner, Action<str
             return ledger;
         }
     }
+
+    // The purpose of a sender's key ends with its salt.
+    private static int RowOf(ulong salt) => (int)(salt % (MaxShared / Row)) * Row;
 
     // Stands for a key, or for what it is derived from.
     private static UInt128 NameOf(ReadOnlySpan<byte> bytes, UInt128 seed)

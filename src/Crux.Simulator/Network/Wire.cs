@@ -1,3 +1,4 @@
+using Crux.Machines;
 using Crux.Simulator.Time;
 
 namespace Crux.Simulator.Network;
@@ -17,6 +18,9 @@ internal sealed class Wire(List<SimulatedNode> nodes, AddressPlaces places)
 
     public NodeTable<Plug> Plugs { get; } = new();
 
+    /// <summary>The number of each node's shard: apart from the plugs, for so little stays in the cache.</summary>
+    public NodeTable<byte> Shards { get; } = new();
+
     public Connectivity Links { get; } = new();
 
     /// <summary>Whatever one node does to another takes so long at least.</summary>
@@ -34,8 +38,10 @@ internal sealed class Wire(List<SimulatedNode> nodes, AddressPlaces places)
     public void Attach(SimulatedNode node)
     {
         node.NextAtAddress = HeadAt(node.Address);
+        if (node.NextAtAddress >= 0)
+            node.HadCompany = nodes[node.NextAtAddress].HadCompany = true;
         SetHead(node.Address, node.Index);
-        Plugs[node.Index] = node.Plug;
+        (Plugs[node.Index], Shards[node.Index]) = (node.Plug, (byte)node.Shard.Number);
     }
 
     /// <summary>Takes a node away from its address.</summary>
@@ -50,6 +56,13 @@ internal sealed class Wire(List<SimulatedNode> nodes, AddressPlaces places)
         while (nodes[head].NextAtAddress != node.Index)
             head = nodes[head].NextAtAddress;
         nodes[head].NextAtAddress = node.NextAtAddress;
+    }
+
+    /// <summary>Has the processor fetch where an address is looked up.</summary>
+    public void Fetch(NetAddress address)
+    {
+        if (places.TryFind(address, out var place))
+            Prefetch.Element(_byPlace, (int)place);
     }
 
     public void Send(long now, SimulatedNode from, NetAddress to, Reach reach, ReadOnlySpan<byte> bytes)
@@ -90,6 +103,8 @@ internal sealed class Wire(List<SimulatedNode> nodes, AddressPlaces places)
     /// <summary>Who hears what arrives at a node's address: where several are, one that runs, and of those the one that sent last.</summary>
     public SimulatedNode ListenerAmong(SimulatedNode node)
     {
+        if (!node.HadCompany)
+            return node;
         var best = nodes[HeadAt(node.Address)];
         for (var next = best.NextAtAddress; next >= 0; next = nodes[next].NextAtAddress)
         {

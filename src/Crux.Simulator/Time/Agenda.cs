@@ -6,7 +6,7 @@ namespace Crux.Simulator.Time;
 internal sealed class Agenda
 {
     /// <summary>Events that can be seen.</summary>
-    public const int Sight = 4;
+    public const int Sight = 6;
 
     private readonly EventHeap _later = new();
 

@@ -14,20 +14,25 @@ internal sealed class EventHeap
     /// <summary>Buckets in the wheel: 0.84 s ahead, so that arrivals and most deadlines find one.</summary>
     private const int Buckets = 1 << 14;
 
+    /// <summary>A bucket's events lie side by side in chunks of so many: a list of single ones would wait for the memory of each after the other.</summary>
+    private const int Chunk = 8;
+
     private const int None = -1;
 
     private readonly FourWayHeap _near = new(1024);
     private readonly FourWayHeap _far = new(1024);
-    private readonly int[] _first = new int[Buckets];
+
+    // For each bucket where in the pool its newest event lies, and for each chunk the same of the one before.
+    private readonly int[] _last = new int[Buckets];
     private readonly ulong[] _occupied = new ulong[Buckets / 64];
+    private readonly Stack<int> _free = new();
     private SimulatedEvent[] _pool = new SimulatedEvent[1024];
-    private int[] _next = new int[1024];
-    private int _free = None;
+    private int[] _before = new int[1024 / Chunk];
     private int _used;
     private int _inWheel;
     private long _cursor;
 
-    public EventHeap() => Array.Fill(_first, None);
+    public EventHeap() => Array.Fill(_last, None);
 
     public int Count => _near.Count + _inWheel + _far.Count;
 
@@ -71,39 +76,41 @@ internal sealed class EventHeap
 
     private void PutInWheel(int bucket, in SimulatedEvent added)
     {
-        var place = _free;
-        if (place != None)
+        var place = _last[bucket] + 1;
+        if (place % Chunk == 0)
         {
-            _free = _next[place];
-        }
-        else
-        {
-            if (_used == _pool.Length)
-            {
-                Array.Resize(ref _pool, _used * 2);
-                Array.Resize(ref _next, _used * 2);
-            }
-            place = _used++;
+            place = TakeChunk();
+            _before[place / Chunk] = _last[bucket];
         }
         _pool[place] = added;
-        _next[place] = _first[bucket];
-        _first[bucket] = place;
+        _last[bucket] = place;
         _occupied[bucket >> 6] |= 1UL << (bucket & 63);
         _inWheel++;
     }
 
+    private int TakeChunk()
+    {
+        if (_free.TryPop(out var first))
+            return first;
+        if (_used == _pool.Length)
+        {
+            Array.Resize(ref _pool, _used * 2);
+            Array.Resize(ref _before, _used * 2 / Chunk);
+        }
+        return (_used += Chunk) - Chunk;
+    }
+
     private void EmptyBucket(int bucket)
     {
-        for (var place = _first[bucket]; place != None;)
+        for (var last = _last[bucket]; last != None; last = _before[last / Chunk])
         {
-            _near.Push(_pool[place]);
-            var next = _next[place];
-            _next[place] = _free;
-            _free = place;
-            place = next;
-            _inWheel--;
+            var first = last - (last % Chunk);
+            for (var place = first; place <= last; place++)
+                _near.Push(_pool[place]);
+            _inWheel -= last + 1 - first;
+            _free.Push(first);
         }
-        _first[bucket] = None;
+        _last[bucket] = None;
         _occupied[bucket >> 6] &= ~(1UL << (bucket & 63));
     }
 

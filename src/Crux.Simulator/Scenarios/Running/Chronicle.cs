@@ -96,13 +96,14 @@ internal sealed class Chronicle(FlockSimulation world)
         var lastSize = 0;
         for (var i = 0; i < world.Count; i++)
         {
-            var node = world.Nodes[i];
-            if (!node.IsOn)
-                continue;
             ref readonly var digest = ref world.Digests[i];
-            if (digest.View != _views[i])
+            var (hasChanged, hasOtherSize) = (digest.View != _views[i], digest.IsSettled && digest.Size != lastSize);
+            // The node last: its memory is far away.
+            if (!(hasChanged || hasOtherSize) || world.Nodes[i] is not { IsOn: true } node)
+                continue;
+            if (hasChanged)
                 (_views[i], _viewsSeen[i]) = (digest.View, _viewsSeen[i] + 1);
-            if (!digest.IsSettled || digest.Size == lastSize || node.IsOutcast)
+            if (!hasOtherSize || node.IsOutcast)
                 continue;
             _settledSizes.Add(digest.Size);
             lastSize = digest.Size;
