@@ -11,6 +11,9 @@ internal sealed class Batch(string key, ScenarioFile scenario, int wanted, Sorte
     /// <summary>Worlds from this size on run alone: their views fill the memory.</summary>
     public const int Large = 4_096;
 
+    /// <summary>More than the ledger leaves, and less than any large run. The first one needs no collection, which would end its <see cref="Cli.Headroom"/>.</summary>
+    private const long LittleGarbageBytes = 256 << 20;
+
     public string Key => key;
 
     /// <summary>What its runs are of.</summary>
@@ -74,14 +77,18 @@ internal sealed class Batch(string key, ScenarioFile scenario, int wanted, Sorte
         if (atMost <= TimeSpan.Zero)
             return null;
         // Else this run would stand still for the garbage of the one before, which is no part of its time: 'crux sim run' begins with an empty heap.
-        if (IsLarge)
+        if (IsLarge && GC.GetTotalMemory(forceFullCollection: false) > LittleGarbageBytes)
             GC.Collect();
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(atMost);
         var (wall, before) = (Stopwatch.StartNew(), ProcessorTimes.Now);
         try
         {
-            var run = new ScenarioRun(scenario, seed, Math.Min(workers, ScenarioRun.MaxWorkers)) { Progress = point => Ticker?.Reached(key, seed, point.Seconds) };
+            var run = new ScenarioRun(scenario, seed, Math.Min(workers, ScenarioRun.MaxWorkers))
+            {
+                Progress = point => Ticker?.Reached(key, seed, point.Seconds),
+                Chore = IsLarge ? Cli.SimulationRuntime.Chore : null,
+            };
             var result = run.Run(limit.Token);
             var measured = new SortedDictionary<string, double?>(StringComparer.Ordinal);
             foreach (var (name, figure) in figures)

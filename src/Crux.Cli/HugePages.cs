@@ -9,24 +9,29 @@ namespace Crux.Cli;
 /// </summary>
 internal static partial class HugePages
 {
+    /// <summary>The size of one.</summary>
+    public const long PageBytes = 2 << 20;
+
     private const string Maps = "/proc/self/maps";
     private const int ReadAndWrite = 3;
     private const int AdviseHugePages = 14;
     private const int AdviseDump = 17;
-    private const long PageBytes = 2 << 20;
 
     // Where memory is scarce, pages that are half used are too dear; and none of the runtime's other reserves is as large.
     private const long LeastBytes = 3L << 30;
 
     /// <summary>Where the system can't or won't, nothing changes. No memory is taken until the heap grows into it.</summary>
-    public static void Ask()
+    /// <returns>What was opened under huge pages; null where nothing was.</returns>
+    public static (nint Start, long Bytes)? Ask()
     {
         var bytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2 / PageBytes * PageBytes;
         if (bytes < LeastBytes || !File.Exists(Maps))
-            return;
+            return null;
         // The collector opens its reserve 64 KiB at a time, too little for a huge page: here a part is opened at once, just as it would do it.
-        if (FindReserve(File.ReadLines(Maps), bytes) is { } start && Advise((nint)start, (nint)bytes, AdviseHugePages) == 0 && Protect((nint)start, (nint)bytes, ReadAndWrite) == 0)
-            _ = Advise((nint)start, (nint)bytes, AdviseDump);
+        if (FindReserve(File.ReadLines(Maps), bytes) is not { } start || Advise((nint)start, (nint)bytes, AdviseHugePages) != 0 || Protect((nint)start, (nint)bytes, ReadAndWrite) != 0)
+            return null;
+        _ = Advise((nint)start, (nint)bytes, AdviseDump);
+        return ((nint)start, bytes);
     }
 
     /// <summary>Where the heap will grow: the largest range that belongs to no file and can't be used yet; null where that is too small to be it.</summary>

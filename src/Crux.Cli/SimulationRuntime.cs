@@ -22,6 +22,9 @@ internal static partial class SimulationRuntime
     // More than a cold start of ten thousand allocates, of which most lives on: to collect it finds little.
     private const long YoungBytesPerNode = 300 << 10;
 
+    /// <summary>For <see cref="Simulator.Scenarios.Running.ScenarioRun.Chore"/>, of one run at a time; null where there is none.</summary>
+    public static Func<bool>? Chore { get; private set; }
+
     /// <summary>Begins anew where so many nodes want it. Returns where they don't, and where it can't be done: a simulation is right without it, and slower.</summary>
     public static void Choose(int nodes, int seeds)
     {
@@ -31,21 +34,19 @@ internal static partial class SimulationRuntime
         // Whoever sets it, the user or this, has decided.
         if (!GCSettings.IsServerGC && Environment.GetEnvironmentVariable(ServerHeap) is null)
             BeginAnew(nodes);
-        if (GCSettings.IsServerGC)
-            HugePages.Ask();
+        if (GCSettings.IsServerGC && HugePages.Ask() is var (start, bytes))
+            Chore = new Headroom(start, Math.Min(bytes, YoungBytesFor(nodes))).TryGrow;
     }
 
-    private static IEnumerable<(string Name, string Value)> SettingsFor(int nodes)
-    {
-        var youngBytes = Math.Min(Math.Max(nodes, LeastNodes) * YoungBytesPerNode, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
-        return
-        [
-            (ServerHeap, "1"), ("DOTNET_GCDynamicAdaptationMode", "0"), ("DOTNET_TieredPGO", "1"), ("DOTNET_TC_CallCountingDelayMs", "0"),
-            ("DOTNET_GCgen0size", Hex(youngBytes / Environment.ProcessorCount)),
-            // A list of all nodes would be a large object, and a few dozen of those have the whole heap collected.
-            ("DOTNET_GCLOHThreshold", Hex(2 << 20)),
-        ];
-    }
+    private static IEnumerable<(string Name, string Value)> SettingsFor(int nodes) =>
+    [
+        (ServerHeap, "1"), ("DOTNET_GCDynamicAdaptationMode", "0"), ("DOTNET_TieredPGO", "1"), ("DOTNET_TC_CallCountingDelayMs", "0"),
+        ("DOTNET_GCgen0size", Hex(YoungBytesFor(nodes) / Environment.ProcessorCount)),
+        // A list of all nodes would be a large object, and a few dozen of those have the whole heap collected.
+        ("DOTNET_GCLOHThreshold", Hex(2 << 20)),
+    ];
+
+    private static long YoungBytesFor(int nodes) => Math.Min(Math.Max(nodes, LeastNodes) * YoungBytesPerNode, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
 
     private static string Hex(long bytes) => bytes.ToString("x", CultureInfo.InvariantCulture);
 

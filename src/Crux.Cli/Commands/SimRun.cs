@@ -52,7 +52,7 @@ internal sealed class SimRun(CommandRun run, ulong seed, int seeds, int parallel
     private int RunOne(ScenarioFile scenario, Func<ulong, string> replay, CancellationToken stop)
     {
         var shown = Stopwatch.StartNew();
-        var simulation = new ScenarioRun(scenario, seed, Math.Min(Math.Min(parallel, Environment.ProcessorCount), ScenarioRun.MaxWorkers));
+        var simulation = new ScenarioRun(scenario, seed, Math.Min(Math.Min(parallel, Environment.ProcessorCount), ScenarioRun.MaxWorkers)) { Chore = SimulationRuntime.Chore };
         if (run.Terminal.Width is not null && !run.IsJson)
         {
             simulation.Progress = point =>
