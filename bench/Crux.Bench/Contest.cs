@@ -13,18 +13,23 @@ internal static class Contest
     /// <summary>Programs whose socket is not open yet, at most: as many as there are cores.</summary>
     private static readonly int StartsAtOnce = Environment.ProcessorCount;
 
+    /// <summary>How long a start is given for its full view.</summary>
+    public static readonly TimeSpan ViewLimit = TimeSpan.FromSeconds(90);
+
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan ListenLimit = TimeSpan.FromMinutes(2), ViewLimit = TimeSpan.FromSeconds(90), DeathLimit = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ListenLimit = TimeSpan.FromMinutes(2), DeathLimit = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(10), Rest = TimeSpan.FromSeconds(60);
 
     /// <summary>Starts them <paramref name="starts"/> times, each time on fresh hosts; the last time they are left alone, and some killed.</summary>
     public static async Task<ContestResult> RunAsync(AgentKind kind, int hosts, int lossPercent, int starts, CancellationToken cancellationToken)
     {
-        var before = new List<ContestResult>();
-        for (var start = 1; start < starts; start++)
-            before.Add(await RunOnceAsync(kind, hosts, lossPercent, onlyStart: true, cancellationToken));
-        var last = await RunOnceAsync(kind, hosts, lossPercent, onlyStart: false, cancellationToken);
-        return last with { FullViews = [.. before.SelectMany(it => it.FullViews), .. last.FullViews], Lost = before.Sum(it => it.Lost) + last.Lost };
+        var results = new List<ContestResult>();
+        for (var start = 1; start <= starts; start++)
+        {
+            Console.WriteLine($"    {kind.Name}, {lossPercent} %: start {start} of {starts}");
+            results.Add(await RunOnceAsync(kind, hosts, lossPercent, onlyStart: start < starts, cancellationToken));
+        }
+        return results[^1] with { FullViews = [.. results.SelectMany(it => it.FullViews)], Lost = results.Sum(it => it.Lost) };
     }
 
     private static Task<ContestResult> RunOnceAsync(AgentKind kind, int hosts, int lossPercent, bool onlyStart, CancellationToken cancellationToken) =>

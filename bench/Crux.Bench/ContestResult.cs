@@ -9,11 +9,4 @@ namespace Crux.Bench;
 /// <param name="Deaths">From each kill -9 until all survivors had told of it.</param>
 /// <param name="Lost">Times that anybody said of a running one that it is gone.</param>
 internal sealed record ContestResult(
-    TimeSpan Listening, IReadOnlyList<TimeSpan> FullViews, double BytesPerSecond, double PacketsPerSecond, double Cpu, IReadOnlyList<TimeSpan> Deaths, int Lost)
-{
-    /// <summary>The median over the starts.</summary>
-    public TimeSpan FullView => FullViews.Order().ElementAt(FullViews.Count / 2);
-
-    /// <summary>The mean over the kills.</summary>
-    public TimeSpan Death => Deaths.Contains(TimeSpan.MaxValue) ? TimeSpan.MaxValue : TimeSpan.FromSeconds(Deaths.Average(it => it.TotalSeconds));
-}
+    TimeSpan Listening, IReadOnlyList<TimeSpan> FullViews, double BytesPerSecond, double PacketsPerSecond, double Cpu, IReadOnlyList<TimeSpan> Deaths, int Lost);

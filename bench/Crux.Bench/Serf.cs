@@ -11,8 +11,8 @@ internal static class Serf
 {
     private const int LossPercent = 20;
 
-    /// <summary>One start says little: whether a rumour misses somebody, whom an exchange of states finds a minute later, is chance.</summary>
-    private const int Starts = 3;
+    /// <summary>A few starts say little: whether a rumour misses somebody, whom an exchange of states finds a minute later, is chance (ADR 0051).</summary>
+    private const int KeptStarts = 15, QuickStarts = 3;
 
     /// <summary>Fewer hosts than the lab has room for, to look at something quickly on a busy machine.</summary>
     private const string HostsVariable = "CRUX_SERF_HOSTS";
@@ -24,12 +24,15 @@ internal static class Serf
         ? asked
         : NetLab.HostLimit.ToString(CultureInfo.InvariantCulture);
 
+    private static readonly bool IsKept = AskedHosts == NetLab.HostLimit.ToString(CultureInfo.InvariantCulture);
+    private static readonly int Starts = IsKept ? KeptStarts : QuickStarts;
+
     public static Bench Bench { get; } = new(
         "serf",
-        $"{AskedHosts} agents in {AskedHosts} namespaces" + " on one bridge, Serf (LAN profile, encrypted, one seed that is up first) and then fulcrum (no seed), first with a whole network, then with 20 % of arriving UDP dropped by nftables. Starts are paced: as many at once as there are cores. Both are watched by their logs, read every 50 ms. Full view: from the moment when the last one's ports are open (UDP and TCP) until each has told of all others; the median of three starts; within 90 s, or it counts as never. At rest: interface counters over 60 s, headers and ARP included. kill -9: two, one after another, until all survivors have told of it; the mean.",
+        $"{AskedHosts} agents in {AskedHosts} namespaces on one bridge, Serf (LAN profile, encrypted, one seed that is up first) and then fulcrum (no seed), first with a whole network, then with 20 % of arriving UDP dropped by nftables. Starts are paced: as many at once as there are cores. Both are watched by their logs, read every 50 ms. Full view: from the moment when the last one's ports are open (UDP and TCP) until each has told of all others; the mean of {Starts} starts (ADR 0051); without a view in 90 s, a start of Serf counts as 90 s and one of fulcrum breaks the promise. At rest: interface counters over 60 s, headers and ARP included. kill -9: two, one after another, until all survivors have told of it; the mean.",
         RunAsync)
     {
-        NotKept = AskedHosts == NetLab.HostLimit.ToString(CultureInfo.InvariantCulture) ? null : $"Not kept: bench/results/serf.md is of {NetLab.HostLimit} hosts, and this was of {AskedHosts}.",
+        NotKept = IsKept ? null : $"Not kept: bench/results/serf.md is of {NetLab.HostLimit} hosts, and this was of {AskedHosts}.",
     };
 
     private static async Task<IReadOnlyList<Row>> RunAsync(CancellationToken cancellationToken)
@@ -62,14 +65,17 @@ internal static class Serf
     private static IEnumerable<Row> Compare(int loss, ContestResult ours, ContestResult serf)
     {
         var lossy = loss > 0;
-        yield return OfTimes($"{loss} % loss: full view", ours.FullView, serf.FullView, lossy ? 0.1 : 1.0);
+        var serfViews = serf.FullViews.Select(it => it == TimeSpan.MaxValue ? Contest.ViewLimit : it);
+        yield return OfTimes($"{loss} % loss: full view, mean of {Starts} starts", Mean(ours.FullViews), Mean([.. serfViews]), lossy ? 0.1 : 1.0);
         yield return OfRatio($"{loss} % loss: bytes out per node at rest", ours.BytesPerSecond, serf.BytesPerSecond, "B/s", lossy ? 0.6 : 0.95);
-        yield return OfTimes($"{loss} % loss: kill -9 known to all", ours.Death, serf.Death, lossy ? 0.5 : 0.4);
+        yield return OfTimes($"{loss} % loss: kill -9 known to all", Mean(ours.Deaths), Mean(serf.Deaths), lossy ? 0.5 : 0.4);
         yield return new($"{loss} % loss: running members ever lost", Invariant($"fulcrum {ours.Lost}, serf {serf.Lost} (times that one said so of another)"), "0", ours.Lost == 0);
     }
 
     private static IEnumerable<Row> Note(int loss, ContestResult ours, ContestResult serf)
     {
+        yield return Beside($"{loss} % loss: full view, median", Median(ours.FullViews), Median(serf.FullViews));
+        yield return Beside($"{loss} % loss: full view, worst", ours.FullViews.Max(), serf.FullViews.Max());
         yield return Row.OfCount($"{loss} % loss: full views, in seconds", $"fulcrum {All(ours.FullViews)}; serf {All(serf.FullViews)}");
         yield return Row.OfCount($"{loss} % loss: packets out per node at rest", Invariant($"{ours.PacketsPerSecond / serf.PacketsPerSecond:0.00}x: fulcrum {ours.PacketsPerSecond:0.0}/s, serf {serf.PacketsPerSecond:0.0}/s"));
         yield return Row.OfCount($"{loss} % loss: CPU of each at rest", Invariant($"fulcrum {ours.Cpu:P1} of a core, serf {serf.Cpu:P1}"));
@@ -82,6 +88,12 @@ internal static class Serf
         (_, true) => new(what, Invariant($"fulcrum {ours.TotalSeconds:0.00} s, serf not within the limit"), Invariant($"<= {limit}x"), true),
         _ => OfRatio(what, ours.TotalSeconds, serf.TotalSeconds, "s", limit),
     };
+
+    private static Row Beside(string what, TimeSpan ours, TimeSpan serf) => Row.OfCount(what, OfTimes(what, ours, serf, double.PositiveInfinity).Result);
+
+    private static TimeSpan Mean(IReadOnlyList<TimeSpan> times) => times.Contains(TimeSpan.MaxValue) ? TimeSpan.MaxValue : TimeSpan.FromSeconds(times.Average(it => it.TotalSeconds));
+
+    private static TimeSpan Median(IReadOnlyList<TimeSpan> times) => times.Order().ElementAt(times.Count / 2);
 
     private static string All(IEnumerable<TimeSpan> times) => string.Join(", ", times.Select(it => it == TimeSpan.MaxValue ? "never" : Invariant($"{it.TotalSeconds:0.00}")));
 
