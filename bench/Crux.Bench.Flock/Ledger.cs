@@ -106,6 +106,16 @@ internal sealed class Ledger
         }
     }
 
+    /// <summary>Forgets the adopted runs of a batch, and keeps those that this code made.</summary>
+    public void Withdraw(string batchKey)
+    {
+        lock (_gate)
+        {
+            _runs.RemoveAll(run => SourcesOf(run) == _sources && run.Batch == batchKey && run.RanUnder is not null);
+            WriteAll();
+        }
+    }
+
     /// <summary>Makes former runs runs of this code, and forgets those of scenarios that have changed. What nobody had time to look at waits on.</summary>
     public void Adopt(CarryOver carried, IReadOnlyList<SavedRun> runs)
     {

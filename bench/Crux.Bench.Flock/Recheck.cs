@@ -4,10 +4,10 @@ namespace Crux.Bench.Flock;
 
 /// <summary>
 /// Adopted runs that are made anew, each in the place of the one that was. They were counted on the strength of a sample (ADR 0030):
-/// this tells whether that was right.
+/// this tells whether that was right. Where it was not, no adopted run of that scenario counts any more.
 /// </summary>
 /// <remarks>One call at a time.</remarks>
-internal sealed class Recheck(IEnumerable<Batch> batches, Ledger ledger)
+internal sealed class Recheck(IReadOnlyList<Batch> batches, Ledger ledger)
 {
     private readonly Dictionary<string, SavedRun> _adopted = batches.SelectMany(ledger.Of).Where(run => run.RanUnder is not null).ToDictionary(run => run.Name());
     private int _same;
@@ -15,7 +15,9 @@ internal sealed class Recheck(IEnumerable<Batch> batches, Ledger ledger)
     /// <summary>How many came out otherwise than they were adopted.</summary>
     public int Differing { get; private set; }
 
-    public string Summary => Invariant($"{_same + Differing} adopted runs ran anew: {_same} the same, {Differing} not. {_adopted.Count} of these scenarios are still adopted.");
+    public string Summary => Invariant($"{_same + Differing} adopted runs ran anew: {_same} the same, {Differing} not. {StillAdopted} of these scenarios are still adopted.");
+
+    private int StillAdopted => batches.SelectMany(ledger.Of).Count(run => run.RanUnder is not null);
 
     /// <summary>Whether this run is to be made anew.</summary>
     public bool Wants(SavedRun run) => _adopted.ContainsKey(run.Name());
@@ -31,6 +33,7 @@ internal sealed class Recheck(IEnumerable<Batch> batches, Ledger ledger)
             return null;
         }
         Differing++;
-        return $"{run.Name()}: {difference}. It was adopted wrongly, and others of that scenario may be: let them all run.";
+        ledger.Withdraw(run.Batch);
+        return $"{run.Name()}: {difference}. It was adopted wrongly, so no adopted run of that scenario counts any more: let them all run.";
     }
 }

@@ -27,6 +27,24 @@ public sealed class RecheckTests : IDisposable
         Assert.Equal([null, null, null], Open().Of(_batch).Select(run => run.RanUnder));
     }
 
+    [Theory]
+    [InlineData(true, new ulong[] { 1, 2 })]
+    [InlineData(false, new ulong[] { 1, 2, 3 })]
+    public void One_that_differs_ends_the_adoption_of_its_scenario_and_of_no_other(bool differs, ulong[] counting)
+    {
+        var (ledger, anew) = (Open(), Run(1));
+        var other = new Batch("other 8 0", _batch.Scenario, 3, []);
+        ledger.Add(anew with { RanUnder = "former", Trace = differs ? "another" : anew.Trace });
+        ledger.Add(Run(2));
+        ledger.Add(Run(3) with { RanUnder = "former" });
+        ledger.Add(anew with { Batch = other.Key, Code = other.Code, RanUnder = "former" });
+        var recheck = new Recheck([_batch, other], ledger);
+        ledger.Add(anew);
+        recheck.Compare(anew);
+        Assert.Equal(counting, Open().Of(_batch).Select(run => run.Seed));
+        Assert.Single(Open().Of(other));
+    }
+
     [Fact]
     public void Unless_that_is_asked_for_they_count_and_do_not_run()
     {
