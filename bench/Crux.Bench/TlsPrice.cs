@@ -12,7 +12,7 @@ internal static class TlsPrice
     private const int Calls = 120_000;
 
     /// <summary>
-    /// As the runtime runs any service: our own daemon and the load program hold optimising back (Directory.Build.props and their projects say
+    /// As the runtime runs any service: the load program holds optimising back (Directory.Build.props and its project say
     /// why), and code that isn't optimised yet costs four times as much, with TLS or without.
     /// </summary>
     private static readonly Dictionary<string, string> AsAnyService = new() { ["DOTNET_TieredPGO"] = "1", ["DOTNET_TC_CallCountingDelayMs"] = "64" };
