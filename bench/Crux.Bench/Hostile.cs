@@ -24,9 +24,10 @@ internal static class Hostile
     private static readonly Dictionary<string, string> AsAnyService = new() { ["DOTNET_TieredPGO"] = "1", ["DOTNET_TC_CallCountingDelayMs"] = "64" };
 
     private static readonly TimeSpan BaselineTime = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan ChainTime = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan WarmWindow = TimeSpan.FromSeconds(5);
 
-    // All that is to be sent takes some three minutes where nothing else runs. Whatever the machine, the bench ends within seven.
+    // All that is to be sent takes some three minutes where nothing else runs. Whatever the machine, the bench ends within nine.
     private static readonly TimeSpan LongestHandshakes = TimeSpan.FromSeconds(180);
     private static readonly TimeSpan LongestFrames = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan Longest = LongestHandshakes + LongestFrames + TimeSpan.FromSeconds(30);
@@ -34,7 +35,7 @@ internal static class Hostile
 
     public static Bench Bench { get; } = new(
         "hostile",
-        "3 nodes in namespaces: honest callers on the first, their service and the leader's or another's peer port on the second, the attacker on the third, held to 20% of a core. 20,000 handshakes (no key, a wrong one, a stranger's, one taken back, the right key for another service, begun and dropped, oversized, a byte at a time) at the service's port and the nodes' port, then 1,000,000 frames and requests on connections that were let in (a process that no rule allows to call, a member's own key): rapid reset, forbidden calls, pings, settings, unknown and oversized frames. The baseline runs beside a process that burns as much, before and after; the better one counts. Caller and service are optimised at the runtime's own pace. The service keeps to fulcrum's own limit on garbage (16 MB), for what grows under attack is to be told from what the runtime has not looked at yet.",
+        "3 nodes in namespaces: honest callers on the first, their service and the leader's or another's peer port on the second, the attacker on the third, held to 20% of a core. 20,000 handshakes (no key, a wrong one, a stranger's, one taken back, the right key for another service, begun and dropped, oversized, a byte at a time) at the service's port and the nodes' port, then 1,000,000 frames and requests on connections that were let in (a process that no rule allows to call, a member's own key): rapid reset, forbidden calls, pings, settings, unknown and oversized frames. Last, and counted apart, a minute of handshakes with a chain of 90 certificates, at both ports. The baseline runs beside a process that burns as much, before and after; the better one counts. Caller and service are optimised at the runtime's own pace. The service keeps to fulcrum's own limit on garbage (16 MB), for what grows under attack is to be told from what the runtime has not looked at yet.",
         RunAsync);
 
     private static async Task<IReadOnlyList<Row>> RunAsync(CancellationToken cancellationToken)
@@ -55,15 +56,18 @@ internal static class Hostile
         await WarmAsync(Look, cancellationToken);
         var (begin, settled) = await BesideBurnerAsync(cage, hostile, Look, cancellationToken);
         // Once it is warm: what grows in the first seconds is no attacker's doing.
+        string[] doors = ["--socket", hostile.Socket, "--selector", "galumph2", "--peers", $"{target.Host.Address}:23123"];
         var attack = cage.Start(hostile, "attack",
         [
-            "attack", "--socket", hostile.Socket, "--selector", "galumph2", "--peers", $"{target.Host.Address}:23123", "--node-key", Path.Combine(hostile.StateDirectory, "node.key"),
+            "attack", .. doors, "--node-key", Path.Combine(hostile.StateDirectory, "node.key"),
             "--handshakes", $"{Handshakes * part / 100}", "--frames", $"{Frames * part / 100}",
             "--handshake-seconds", $"{LongestHandshakes.TotalSeconds}", "--frame-seconds", $"{LongestFrames.TotalSeconds}",
         ]);
         var start = Look();
         var (middle, end) = await FollowAsync(attack, Look, cancellationToken);
         var (after, last) = await BesideBurnerAsync(cage, hostile, Look, cancellationToken);
+        var chains = cage.Start(hostile, "chains", ["chains", .. doors, "--seconds", $"{ChainTime.TotalSeconds}"]);
+        var (_, chained) = await FollowAsync(chains, Look, cancellationToken);
         var report = await caller.StopAsync(cancellationToken);
         var told = JsonDocument.Parse(attack.LastLine).RootElement;
         return
@@ -73,9 +77,10 @@ internal static class Hostile
                 "let in", string.Create(CultureInfo.InvariantCulture, $"{told.GetProperty("admitted").GetInt64()} of {told.GetProperty("handshakes").GetInt64():N0} handshakes"), "0",
                 told.GetProperty("admitted").GetInt64() == 0 && told.GetProperty("isRightLetIn").GetBoolean()),
             HonestRate(Sample.Rate(begin, settled), Sample.Rate(after, last), start, middle, end),
+            BesideChains(Math.Max(Sample.Rate(begin, settled), Sample.Rate(after, last)), last, chained, Extra(begin, settled, last, chained), JsonDocument.Parse(chains.LastLine).RootElement),
             Row.OfFailures("honest calls", report.Failed + report.Indeterminate, report.Calls, string.Join("; ", report.Problems)),
-            MemoryOf("memory of the daemon", [start, middle, end, last], sample => sample.DaemonKb),
-            MemoryOf("memory of the service", [start, middle, end, last], sample => sample.ServiceKb),
+            MemoryOf("memory of the daemon", [start, middle, end, last, chained], sample => sample.DaemonKb),
+            MemoryOf("memory of the service", [start, middle, end, last, chained], sample => sample.ServiceKb),
             Row.OfCount("the attack", string.Create(CultureInfo.InvariantCulture, $"{told.GetProperty("openedAtService").GetInt64()} connections to the service and {told.GetProperty("openedAtPeers").GetInt64()} to the nodes' port were let in to send frames, {told.GetProperty("ended").GetInt64()} of them ended by the server; it used {told.GetProperty("cpuSeconds").GetDouble():0.0} s of CPU, held {cage.Way}; both servers used {Extra(begin, settled, start, middle):0.0} s for its handshakes and {Extra(begin, settled, middle, end):0.0} s for its frames, beyond what honest calls cost before")),
         ];
     }
@@ -98,9 +103,17 @@ internal static class Hostile
             $">= {PromisedShare.ToString(CultureInfo.InvariantCulture)} of the baseline", during >= PromisedShare * baseline);
     }
 
+    private static Row BesideChains(double baseline, Sample start, Sample end, double extraSeconds, JsonElement told)
+    {
+        var (during, admitted) = (Sample.Rate(start, end), told.GetProperty("admitted").GetInt64());
+        return new(
+            "honest calls beside long chains", string.Create(CultureInfo.InvariantCulture, $"{during / baseline:0.00} of the baseline: {during:N0} over {Stopwatch.GetElapsedTime(start.At, end.At).TotalSeconds:0} s, in which both servers used {extraSeconds:0.0} s of CPU beyond what honest calls cost before; {admitted} of {told.GetProperty("handshakes").GetInt64():N0} handshakes let in"),
+            $">= {PromisedShare.ToString(CultureInfo.InvariantCulture)} of the baseline, 0 let in", during >= PromisedShare * baseline && admitted == 0);
+    }
+
     // What the runtime has not given back yet counts: an operator sees no other figure.
     private static Row MemoryOf(string what, IReadOnlyList<Sample> samples, Func<Sample, long> kb) => new(
-        what, string.Create(CultureInfo.InvariantCulture, $"{(samples.Max(kb) - kb(samples[0])) / 1024} MB more at most: {kb(samples[0]) / 1024} MB resident before, {kb(samples[1]) / 1024} after the handshakes, {kb(samples[2]) / 1024} after the frames, {kb(samples[3]) / 1024} a while later"),
+        what, string.Create(CultureInfo.InvariantCulture, $"{(samples.Max(kb) - kb(samples[0])) / 1024} MB more at most: {kb(samples[0]) / 1024} MB resident before, {kb(samples[1]) / 1024} after the handshakes, {kb(samples[2]) / 1024} after the frames, {kb(samples[3]) / 1024} a while later, {kb(samples[4]) / 1024} after the chains"),
         $"<= {MostMoreKb / 1024} MB more", samples.Max(kb) - kb(samples[0]) <= MostMoreKb);
 
     // Beyond what the same honest calls cost in the baseline.

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Crux.Bench;
 using Crux.Bench.Etcd;
+using Crux.System.Load;
 using Crux.System.Tests.Lab;
 
 if (args is [RegistryWatchers.Verb, var count])
@@ -39,7 +40,8 @@ if (chosen.Length == 0 || args.Any(name => benches.All(bench => bench.Name != na
 using var stopping = new CancellationTokenSource();
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
 using var termination = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
-var machine = Machine.Describe(Programs.Fulcrum.Contains("/whole/", StringComparison.Ordinal) ? "fulcrum with its runtime, compiled as one" : "fulcrum on the machine's runtime");
+var built = Programs.Fulcrum.Contains("/whole/", StringComparison.Ordinal) ? "fulcrum with its runtime, compiled as one" : "fulcrum on the machine's runtime";
+var machine = Machine.Describe($"{built}; TLS by {ClientHello.GroupOf(await ClientHello.CaptureAsync())}");
 Console.WriteLine($"Ran on: {machine}");
 var held = true;
 try

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Crux.Protos;
 using Google.Protobuf;
+using Grpc.Core;
 
 namespace Crux.System.Load;
 
@@ -19,8 +20,7 @@ internal static class Attack
     {
         var pace = new CpuPace(arguments.Number("cpu-percent", 0));
         using var node = LocalNode.Open(arguments.Required("socket"));
-        var entry = (await new Reeve.ReeveClient(node).FindAsync(
-            new FindRequest { Selector = new Protos.Selector { Api = arguments.Required("selector") } }, cancellationToken: stopping)).Offers[0].Entry;
+        var entry = await FindAsync(node, arguments, stopping);
         var service = new HostileDoor(IPEndPoint.Parse(entry.Address));
         var peers = new HostileDoor(IPEndPoint.Parse(arguments.Required("peers")));
 
@@ -87,6 +87,34 @@ internal static class Attack
         }) + "\n");
         return 0;
     }
+
+    /// <summary>Makes both work as hard as a stranger can: with a long chain of certificates, again and again.</summary>
+    public static async Task<int> ShowChainsAsync(Arguments arguments, CancellationToken stopping)
+    {
+        var pace = new CpuPace(arguments.Number("cpu-percent", 0));
+        using var node = LocalNode.Open(arguments.Required("socket"));
+        HostileDoor[] doors = [new(IPEndPoint.Parse((await FindAsync(node, arguments, stopping)).Address)), new(IPEndPoint.Parse(arguments.Required("peers")))];
+        var chain = HostileChain.Create();
+        var (handshakes, admitted) = (0, 0);
+        using var enough = Enough(arguments, "seconds");
+        await Task.WhenAll(Enumerable.Range(0, Loops).Select(async loop =>
+        {
+            await Task.Yield();
+            while (!stopping.IsCancellationRequested && !enough.IsCancellationRequested)
+            {
+                if (await TryAsync(token => doors[loop % doors.Length].ShowChainAsync(chain, token), stopping))
+                    Interlocked.Increment(ref admitted);
+                Interlocked.Increment(ref handshakes);
+                await pace.KeepAsync(stopping);
+            }
+        }));
+        Console.Out.Write(JsonSerializer.Serialize(new { handshakes, admitted }) + "\n");
+        return 0;
+    }
+
+    private static async Task<Entry> FindAsync(ChannelBase node, Arguments arguments, CancellationToken stopping) =>
+        (await new Reeve.ReeveClient(node).FindAsync(
+            new FindRequest { Selector = new Protos.Selector { Api = arguments.Required("selector") } }, cancellationToken: stopping)).Offers[0].Entry;
 
     // A machine with other work may not get through in the time that there is: then the result says how far it came.
     private static CancellationTokenSource Enough(Arguments arguments, string key) =>

@@ -19,27 +19,15 @@ internal sealed class HostileDoor(IPEndPoint target)
     private byte[]? _hello;
 
     /// <summary>A whole handshake with a certificate, or with none; true where HTTP/2 was answered.</summary>
-    public async Task<bool> ShowAsync(X509Certificate2? certificate, CancellationToken stopping)
-    {
-        using var limit = Limit(stopping);
-        try
-        {
-            using var socket = await ConnectAsync(limit.Token);
-            await using var tls = new SslStream(new NetworkStream(socket));
-            await tls.AuthenticateAsClientAsync(Options(certificate), limit.Token);
-            await tls.WriteAsync(Preface, limit.Token);
-            return await tls.ReadAsync(new byte[64], limit.Token) > 0;
-        }
-        catch (Exception refused) when (refused is IOException or SocketException or AuthenticationException)
-        {
-            return false;
-        }
-    }
+    public Task<bool> ShowAsync(X509Certificate2? certificate, CancellationToken stopping) => ShakeHandsAsync(certificate, chain: null, stopping);
+
+    /// <summary>The same with a certificate and all that vouch for it.</summary>
+    public Task<bool> ShowChainAsync(SslStreamCertificateContext chain, CancellationToken stopping) => ShakeHandsAsync(chain.TargetCertificate, chain, stopping);
 
     /// <summary>A first message that costs nothing to send, and an end as soon as the server has done its part; never let in.</summary>
     public async Task<bool> BeginAsync(CancellationToken stopping)
     {
-        _hello ??= await CaptureHelloAsync();
+        _hello ??= await ClientHello.CaptureAsync();
         await SendAsync(_hello, stopping);
         return false;
     }
@@ -54,7 +42,7 @@ internal sealed class HostileDoor(IPEndPoint target)
     /// <summary>A handshake a byte at a time, four a second, until the server has had enough; true where it never had.</summary>
     public async Task<bool> DripAsync(CancellationToken stopping)
     {
-        _hello ??= await CaptureHelloAsync();
+        _hello ??= await ClientHello.CaptureAsync();
         using var limit = Limit(stopping);
         try
         {
@@ -109,6 +97,25 @@ internal sealed class HostileDoor(IPEndPoint target)
         return options;
     }
 
+    private async Task<bool> ShakeHandsAsync(X509Certificate2? certificate, SslStreamCertificateContext? chain, CancellationToken stopping)
+    {
+        using var limit = Limit(stopping);
+        try
+        {
+            using var socket = await ConnectAsync(limit.Token);
+            await using var tls = new SslStream(new NetworkStream(socket));
+            var options = Options(certificate);
+            options.ClientCertificateContext = chain ?? options.ClientCertificateContext;
+            await tls.AuthenticateAsClientAsync(options, limit.Token);
+            await tls.WriteAsync(Preface, limit.Token);
+            return await tls.ReadAsync(new byte[64], limit.Token) > 0;
+        }
+        catch (Exception refused) when (refused is IOException or SocketException or AuthenticationException)
+        {
+            return false;
+        }
+    }
+
     private async Task SendAsync(byte[] bytes, CancellationToken stopping)
     {
         using var limit = Limit(stopping);
@@ -146,31 +153,5 @@ internal sealed class HostileDoor(IPEndPoint target)
         var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         limit.CancelAfter(Longest);
         return limit;
-    }
-
-    private static async Task<byte[]> CaptureHelloAsync()
-    {
-        using var heard = new FirstWrite();
-        await using var tls = new SslStream(heard);
-        try
-        {
-            await tls.AuthenticateAsClientAsync(Options(null));
-        }
-        catch (IOException)
-        {
-            // It has said what was wanted.
-        }
-        return heard.Bytes;
-    }
-
-    private sealed class FirstWrite : MemoryStream
-    {
-        public byte[] Bytes { get; private set; } = [];
-
-        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
-        {
-            Bytes = buffer.ToArray();
-            throw new IOException("heard");
-        }
     }
 }

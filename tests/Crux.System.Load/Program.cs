@@ -17,6 +17,7 @@ try
         "find" => await Finder.RunAsync(arguments, stopping.Token),
         "channel" => await ChannelCost.RunAsync(arguments, stopping.Token),
         "attack" => await Attack.RunAsync(arguments, stopping.Token),
+        "chains" => await Attack.ShowChainsAsync(arguments, stopping.Token),
         "overhear" => Garbage.Overhear(arguments),
         "garbage" => Garbage.Run(arguments, stopping.Token),
         "burn" => await Burner.RunAsync(arguments, stopping.Token),
@@ -53,6 +54,7 @@ static int Usage()
                call --socket PATH --selector NAME [--method table|register] [--loops N] [--calls N] [--pause-ms N]
                find --socket PATH --selector API --loops N --calls N
                attack --socket PATH --selector API --peers IP:PORT --node-key PATH [--handshakes N] [--frames N] [--cpu-percent N]
+               chains --socket PATH --selector API --peers IP:PORT [--seconds N] [--cpu-percent N]
                burn [--cpu-percent N]
                overhear --bind IP:PORT
                garbage --bind IP --to IP:PORT --copy HEX [--per-second N] [--seconds N] [--bytes N]
