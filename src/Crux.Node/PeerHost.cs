@@ -37,18 +37,19 @@ internal sealed class PeerHost : IAsyncDisposable
     private readonly PeerTls _tls;
     private readonly PeerConnections _connections;
     private readonly OperatorConnections _operators;
-    private readonly HandshakeRoom _room = new(TimeProvider.System);
+    private readonly HandshakeGuard _guard;
     private readonly GrpcHost _host;
 
     public PeerHost(
-        NetAddress address, Socket port, PeerTls tls, PeerDoor door, PeerConnections connections, OperatorConnections operators, ILoggerFactory loggers, Action<IServiceCollection> services, Action<IEndpointRouteBuilder> map)
+        NetAddress address, Socket port, PeerTls tls, HandshakeGuard guard, PeerDoor door, PeerConnections connections, OperatorConnections operators, ILoggerFactory loggers, Action<IServiceCollection> services, Action<IEndpointRouteBuilder> map)
     {
-        (_address, _tls, _connections, _operators) = (address, tls, connections, operators);
+        (_address, _tls, _guard, _connections, _operators) = (address, tls, guard, connections, operators);
         var handshake = new TlsHandshakeCallbackOptions
         {
             OnConnection = async context =>
             {
                 await door.EnterAsync(context.Connection.RemoteEndPoint, context.CancellationToken);
+                context.Connection.Features.Get<MeteredHandshake>()?.ThrowIfOverdrawn();
                 return tls.Server;
             },
             HandshakeTimeout = HandshakeLimit,
@@ -119,14 +120,17 @@ internal sealed class PeerHost : IAsyncDisposable
     private ConnectionDelegate LetIn(ConnectionDelegate next) => async connection =>
     {
         // Only a test's network has ends without addresses.
-        using var pass = connection.RemoteEndPoint is IPEndPoint remote ? _room.TryEnter(NetAddress.From(remote)) : null;
-        if (pass is null && connection.RemoteEndPoint is IPEndPoint)
+        using var handshake = connection.RemoteEndPoint is IPEndPoint remote ? _guard.TryBegin(NetAddress.From(remote)) : null;
+        if (handshake is null && connection.RemoteEndPoint is IPEndPoint)
         {
             connection.Abort();
             return;
         }
-        if (pass is not null)
-            connection.Features.Set(pass);
+        if (handshake is not null)
+        {
+            connection.Features.Set(handshake);
+            connection.Transport = handshake.Watch(connection.Transport);
+        }
         await next(connection);
     };
 
@@ -135,7 +139,7 @@ internal sealed class PeerHost : IAsyncDisposable
         var shown = connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
         if (shown is not null && _tls.OperatorOf(shown) is { } key)
         {
-            connection.Features.Get<HandshakePass>()?.Succeeded();
+            connection.Features.Get<MeteredHandshake>()?.Succeeded();
             await _operators.ServeAsync(connection, key);
             return;
         }
@@ -144,7 +148,7 @@ internal sealed class PeerHost : IAsyncDisposable
             connection.Abort(new ConnectionAbortedException("The node has left the flock's view, or has too many connections."));
             return;
         }
-        connection.Features.Get<HandshakePass>()?.Succeeded();
+        connection.Features.Get<MeteredHandshake>()?.Succeeded();
         try
         {
             await next(connection);

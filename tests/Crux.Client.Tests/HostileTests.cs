@@ -71,6 +71,22 @@ public sealed class HostileTests
         await Eventually.True(() => door.ShowAsync(right, Cancel).GetAwaiter().GetResult(), "the source is let try again");
     }
 
+    [Fact]
+    public async Task A_source_that_shows_long_chains_is_turned_away_before_its_failures_are_many()
+    {
+        await using var node = await LocalNode.StartNewAsync();
+        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3");
+        await using var channel = CruxChannel.For("galumph2", options => options.Socket = node.Socket);
+        await TableAsync(channel);
+        using var line = Load.Open(node.Socket);
+        var right = await HostileKeys.SignedAsync(line, ByteString.CopyFrom(service.Pin.Span), Cancel);
+
+        var shown = await HostileChain.ShowUntilTurnedAwayAsync(new HostileDoor(service.Address.ToEndPoint()), right, Cancel);
+
+        Assert.InRange(shown, 1, HandshakeRoom.FailureBurst - 1);
+        await TableAsync(channel);
+    }
+
     [Fact(Timeout = 60_000)]
     public async Task Frames_of_every_bad_kind_end_their_connection_or_nothing()
     {

@@ -26,7 +26,7 @@ internal sealed class PinnedListener : IDisposable
     private readonly ServiceReporter _reporter;
     private readonly PeerConnections _connections;
     private readonly CallerGenerations _generations = new();
-    private readonly HandshakeRoom _room;
+    private readonly HandshakeGuard _guard;
     private ListenOptions? _listening;
     private volatile Handshake? _handshake;
     private long _toldAt;
@@ -35,7 +35,7 @@ internal sealed class PinnedListener : IDisposable
     {
         (_process, Keys, _reporter) = (process, keys, reporter);
         _connections = new PeerConnections(process.Nodes, keys.Services, process.Link.Time);
-        _room = new HandshakeRoom(process.Link.Time);
+        _guard = new HandshakeGuard(process.Link.Time);
         keys.Dropped += EndDropped;
     }
 
@@ -66,15 +66,18 @@ internal sealed class PinnedListener : IDisposable
     private ConnectionDelegate LetIn(ConnectionDelegate next) => async connection =>
     {
         // Only a test's network has ends without addresses.
-        using var pass = connection.RemoteEndPoint is IPEndPoint remote ? _room.TryEnter(NetAddress.From(remote)) : null;
-        if (pass is null && connection.RemoteEndPoint is IPEndPoint)
+        using var handshake = connection.RemoteEndPoint is IPEndPoint remote ? _guard.TryBegin(NetAddress.From(remote)) : null;
+        if (handshake is null && connection.RemoteEndPoint is IPEndPoint)
         {
             ServiceTelemetry.CountRefused();
             connection.Abort();
             return;
         }
-        if (pass is not null)
-            connection.Features.Set(pass);
+        if (handshake is not null)
+        {
+            connection.Features.Set(handshake);
+            connection.Transport = handshake.Watch(connection.Transport);
+        }
         await next(connection);
     };
 
@@ -85,7 +88,7 @@ internal sealed class PinnedListener : IDisposable
             connection.Abort();
             return Task.CompletedTask;
         }
-        connection.Features.Get<HandshakePass>()?.Succeeded();
+        connection.Features.Get<MeteredHandshake>()?.Succeeded();
         connection.Features.Set(new PeerConnection(caller));
         var serving = _connections.ServeAsync(connection, caller, next);
         _connections.EndOlder(caller);
@@ -95,6 +98,7 @@ internal sealed class PinnedListener : IDisposable
     private async ValueTask<SslServerAuthenticationOptions> GreetAsync(TlsHandshakeCallbackContext context)
     {
         await _process.Nodes.MeetAsync(context.Connection.RemoteEndPoint, context.CancellationToken);
+        context.Connection.Features.Get<MeteredHandshake>()?.ThrowIfOverdrawn();
         return Options();
     }
 

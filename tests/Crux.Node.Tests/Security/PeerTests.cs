@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -165,6 +166,45 @@ public sealed class PeerTests : IAsyncDisposable
         await Eventually.True(() => connections.Count == 0, "the connections to be let go of");
     }
 
+    [Fact]
+    public async Task An_address_that_shows_long_chains_is_turned_away_before_its_failures_are_many()
+    {
+        var (server, caller) = (Identity("server"), Identity("caller"));
+        await using var host = await Serve(server, new FixedView(server.Id, MemberOf(server, 1), MemberOf(caller, 2)));
+
+        var shown = await HostileChain.ShowUntilTurnedAwayAsync(new HostileDoor(_flock.AddressOf(1).ToEndPoint()), caller.Certificate, Cancel);
+
+        Assert.InRange(shown, 1, HandshakeRoom.FailureBurst - 1);
+    }
+
+    [Fact]
+    public async Task Who_waited_at_the_door_while_his_address_was_overdrawn_gets_no_answer_to_his_first_words()
+    {
+        var (server, caller) = (Identity("server"), Identity("caller"));
+        using var spender = new Spender();
+        await using var host = await Serve(server, new FixedView(server.Id, MemberOf(server, 1)) { Unnamed = 1 }, guard: spender.Guard, seek: async hosts =>
+        {
+            await spender.OverdrawAsync(hosts[0]);
+            return 0;
+        });
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(_flock.AddressOf(1).ToEndPoint(), Cancel);
+        await using var tls = new SslStream(new NetworkStream(socket));
+
+        await Assert.ThrowsAsync<IOException>(() => tls.AuthenticateAsClientAsync(PinnedCertificate.ClientOptions(caller.Certificate, _ => true), Cancel));
+    }
+
+    [Fact]
+    public async Task Certificates_are_not_looked_at_once_their_address_is_overdrawn()
+    {
+        var (server, caller) = (Identity("server"), Identity("caller"));
+        using var spender = new Spender();
+        await using var host = await Serve(server, new FixedView(server.Id, MemberOf(server, 1), MemberOf(caller, 2)), guard: spender.Guard);
+        Assert.True(await Speaks(_flock.AddressOf(1), caller));
+
+        Assert.False(await Speaks(_flock.AddressOf(1), caller, socket => new Halting(socket, () => spender.OverdrawAsync(NetAddress.From((IPEndPoint)socket.LocalEndPoint!)))));
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (var one in _owned)
@@ -187,10 +227,10 @@ public sealed class PeerTests : IAsyncDisposable
     private Member MemberOf(NodeIdentity identity, int number) =>
         new() { Id = identity.Id, Name = identity.Id.Brief, Address = _flock.AddressOf(number), Incarnation = 1 };
 
-    private async Task<PeerHost> Serve(NodeIdentity server, IGroupView view, PeerConnections? connections = null, Func<IReadOnlyList<NetAddress>, Task<int>>? seek = null, Action<IEndpointRouteBuilder>? map = null)
+    private async Task<PeerHost> Serve(NodeIdentity server, IGroupView view, PeerConnections? connections = null, Func<IReadOnlyList<NetAddress>, Task<int>>? seek = null, Action<IEndpointRouteBuilder>? map = null, HandshakeGuard? guard = null)
     {
         var host = new PeerHost(
-            _flock.AddressOf(1), PeerHost.Take(_flock.AddressOf(1)), new PeerTls(server, view, new OperatorBoard(default)), new PeerDoor(view, seek ?? (_ => Task.FromResult(0))), connections ?? new PeerConnections(view), new OperatorConnections(new OperatorBoard(default), NullLoggerFactory.Instance), NullLoggerFactory.Instance, _ => { }, map ?? (_ => { }));
+            _flock.AddressOf(1), PeerHost.Take(_flock.AddressOf(1)), new PeerTls(server, view, new OperatorBoard(default)), guard ?? new HandshakeGuard(TimeProvider.System), new PeerDoor(view, seek ?? (_ => Task.FromResult(0))), connections ?? new PeerConnections(view), new OperatorConnections(new OperatorBoard(default), NullLoggerFactory.Instance), NullLoggerFactory.Instance, _ => { }, map ?? (_ => { }));
         await host.StartAsync(Cancel);
         return host;
     }
@@ -210,11 +250,11 @@ public sealed class PeerTests : IAsyncDisposable
         }
     }
 
-    private static async Task<SslStream> Connect(NetAddress address, NodeIdentity caller)
+    private static async Task<SslStream> Connect(NetAddress address, NodeIdentity caller, Func<Socket, Stream>? wire = null)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(address.ToEndPoint(), Cancel);
-        var stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
+        var stream = new SslStream(wire?.Invoke(socket) ?? new NetworkStream(socket, ownsSocket: true));
         await stream.AuthenticateAsClientAsync(PinnedCertificate.ClientOptions(caller.Certificate, _ => true), Cancel);
         // HTTP/2 begins with the client's word: its preface and an empty SETTINGS frame.
         await stream.WriteAsync((byte[])[.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, 0, 0, 0, 4, 0, 0, 0, 0, 0], Cancel);
@@ -222,11 +262,11 @@ public sealed class PeerTests : IAsyncDisposable
     }
 
     // In TLS 1.3 the caller has finished before the server has judged it: only a word from the server tells.
-    private static async Task<bool> Speaks(NetAddress address, NodeIdentity caller)
+    private static async Task<bool> Speaks(NetAddress address, NodeIdentity caller, Func<Socket, Stream>? wire = null)
     {
         try
         {
-            await using var stream = await Connect(address, caller);
+            await using var stream = await Connect(address, caller, wire);
             return await stream.ReadAsync(new byte[64], Cancel) > 0;
         }
         catch (Exception refused) when (refused is IOException or AuthenticationException)
@@ -249,6 +289,19 @@ public sealed class PeerTests : IAsyncDisposable
         catch (IOException)
         {
             return false;
+        }
+    }
+
+    // A client's second write holds its certificates.
+    private sealed class Halting(Socket socket, Func<Task> beforeSecondWrite) : NetworkStream(socket, ownsSocket: true)
+    {
+        private int _writes;
+
+        public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            if (++_writes == 2)
+                await beforeSecondWrite();
+            await base.WriteAsync(buffer, cancellationToken);
         }
     }
 }
