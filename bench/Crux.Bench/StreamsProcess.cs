@@ -76,7 +76,7 @@ internal sealed class StreamsProcess : IAsyncDisposable
         else if (what == Revocable.Key)
             _rules.Ban(_there.Self.Id, "web");
         else
-            _here.View.Change(view => view with { Members = [_members[0]] });
+            _here.View.Change(view => view with { Members = [_members[0]], ShutOut = [_there.Self.Id] });
     }
 
     private void Restore(Revocable what)
@@ -85,7 +85,7 @@ internal sealed class StreamsProcess : IAsyncDisposable
             _rules.Drop("deny web galumph2");
         // A process takes a new key by itself.
         else if (what == Revocable.Node)
-            _here.View.Change(view => view with { Members = [.. _members] });
+            _here.View.Change(view => view with { Members = [.. _members], ShutOut = [] });
     }
 
     // The clock is one for all processes of a machine.
