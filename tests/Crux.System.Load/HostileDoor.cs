@@ -71,10 +71,10 @@ internal sealed class HostileDoor(IPEndPoint target)
     public async Task<SslStream?> OpenAsync(X509Certificate2 certificate, CancellationToken stopping)
     {
         using var limit = Limit(stopping);
-        var socket = await ConnectAsync(limit.Token);
-        var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
+        SslStream? tls = null;
         try
         {
+            tls = new SslStream(new NetworkStream(await ConnectAsync(limit.Token), ownsSocket: true));
             await tls.AuthenticateAsClientAsync(Options(certificate), limit.Token);
             await tls.WriteAsync(Preface, limit.Token);
             if (await tls.ReadAsync(new byte[4096], limit.Token) > 0)
@@ -84,7 +84,8 @@ internal sealed class HostileDoor(IPEndPoint target)
         {
             // Said by the null.
         }
-        await tls.DisposeAsync();
+        if (tls is not null)
+            await tls.DisposeAsync();
         return null;
     }
 
