@@ -9,10 +9,9 @@ public sealed class HandshakeGuardTests : IDisposable
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(1);
 
     private readonly FakeTimeProvider _time = new();
-    private readonly ThreadLocal<TimeSpan> _threadTime = new();
-    private readonly HandshakeGuard _guard;
+    private readonly Spender _spender;
 
-    public HandshakeGuardTests() => _guard = new(_time, () => _threadTime.Value);
+    public HandshakeGuardTests() => _spender = new(_time);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -44,14 +43,14 @@ public sealed class HandshakeGuardTests : IDisposable
     {
         async Task ServeAsync()
         {
-            using var handshake = _guard.TryBegin(Source)!;
+            using var handshake = _spender.Guard.TryBegin(Source)!;
             await Task.Yield();
-            Work(HandshakeBudget.MaxRefund);
+            _spender.Work(HandshakeBudget.MaxRefund);
             await Task.Yield();
             handshake.Succeeded();
-            Work(HandshakeBudget.Burst);
+            _spender.Work(HandshakeBudget.Burst);
             await Task.Yield();
-            Work(HandshakeBudget.Burst);
+            _spender.Work(HandshakeBudget.Burst);
         }
 
         Fail(HandshakeBudget.Burst - Moment);
@@ -85,14 +84,14 @@ public sealed class HandshakeGuardTests : IDisposable
         var bytes = new TaskCompletionSource();
         async Task ShakeHandsAsync(Task arrived, TimeSpan cost)
         {
-            using var handshake = _guard.TryBegin(Source)!;
+            using var handshake = _spender.Guard.TryBegin(Source)!;
             await arrived;
             await Task.Yield();
-            Work(cost);
+            _spender.Work(cost);
         }
 
         var waiting = ShakeHandsAsync(bytes.Task, HandshakeBudget.Burst * 0.75);
-        Work(HandshakeBudget.MaxDebt);
+        _spender.Work(HandshakeBudget.MaxDebt);
         bytes.SetResult();
         await waiting;
         Assert.True(MayBegin(Source));
@@ -106,7 +105,7 @@ public sealed class HandshakeGuardTests : IDisposable
     {
         async Task ReadAsync(Pipe wire, bool isIn)
         {
-            using var handshake = _guard.TryBegin(Source)!;
+            using var handshake = _spender.Guard.TryBegin(Source)!;
             var input = handshake.Watch(new Transport(wire.Reader, wire.Writer)).Input;
             if (isIn)
                 handshake.Succeeded();
@@ -115,8 +114,7 @@ public sealed class HandshakeGuardTests : IDisposable
 
         Pipe[] wires = [new(), new()];
         var (underWay, member) = (ReadAsync(wires[0], isIn: false), ReadAsync(wires[1], isIn: true));
-        Fail(HandshakeBudget.Burst - Moment);
-        await FailTogetherAsync(2);
+        await _spender.OverdrawAsync(Source);
         foreach (var wire in wires)
             await wire.Writer.WriteAsync(new byte[1], Cancel);
 
@@ -127,11 +125,11 @@ public sealed class HandshakeGuardTests : IDisposable
     [Fact]
     public async Task One_that_meets_a_long_pause_goes_on_and_shuts_nobody_out()
     {
-        using (var handshake = _guard.TryBegin(Source)!)
+        using (var handshake = _spender.Guard.TryBegin(Source)!)
         {
-            Work(TimeSpan.FromHours(1));
+            _spender.Work(TimeSpan.FromHours(1));
             await Task.Yield();
-            Work(TimeSpan.FromHours(1));
+            _spender.Work(TimeSpan.FromHours(1));
             await Task.Yield();
             handshake.ThrowIfOverdrawn();
         }
@@ -143,7 +141,7 @@ public sealed class HandshakeGuardTests : IDisposable
     [Fact]
     public async Task No_debt_lasts_longer_than_the_largest()
     {
-        await FailTogetherAsync(HandshakeRoom.MaxPerSource);
+        await _spender.OverdrawAsync(Source);
 
         _time.Advance(((HandshakeBudget.MaxDebt - HandshakeBudget.Burst) / HandshakeBudget.CoreShare) - Moment);
         Assert.False(MayBegin(Source));
@@ -165,45 +163,26 @@ public sealed class HandshakeGuardTests : IDisposable
         Assert.Equal(1, budget.Sources);
     }
 
-    public void Dispose() => _threadTime.Dispose();
-
-    private void Work(TimeSpan cost) => _threadTime.Value += cost;
+    public void Dispose() => _spender.Dispose();
 
     private void Fail(TimeSpan cost)
     {
-        using var handshake = _guard.TryBegin(Source);
+        using var handshake = _spender.Guard.TryBegin(Source);
         Assert.NotNull(handshake);
-        Work(cost);
+        _spender.Work(cost);
     }
 
     private void Succeed(TimeSpan cost)
     {
-        using var handshake = _guard.TryBegin(Source);
+        using var handshake = _spender.Guard.TryBegin(Source);
         Assert.NotNull(handshake);
-        Work(cost);
+        _spender.Work(cost);
         handshake.Succeeded();
-    }
-
-    // All begin before the first costs anything; then each costs all that one can.
-    private Task FailTogetherAsync(int count)
-    {
-        var begun = new TaskCompletionSource();
-        async Task FailAsync()
-        {
-            using var handshake = _guard.TryBegin(Source);
-            Assert.NotNull(handshake);
-            await begun.Task;
-            Work(HandshakeBudget.Burst);
-        }
-
-        Task[] all = [.. Enumerable.Range(0, count).Select(_ => FailAsync())];
-        begun.SetResult();
-        return Task.WhenAll(all);
     }
 
     private bool MayBegin(NetAddress source)
     {
-        using var handshake = _guard.TryBegin(source);
+        using var handshake = _spender.Guard.TryBegin(source);
         handshake?.Succeeded();
         return handshake is not null;
     }

@@ -7,6 +7,7 @@ using Crux.Node.Security;
 using Crux.Protos;
 using Crux.Services;
 using Crux.Services.Operator;
+using Crux.Services.Tests;
 using Crux.System.Load;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
@@ -181,7 +182,7 @@ public sealed class PeerTests : IAsyncDisposable
     public async Task Who_waited_at_the_door_while_his_address_was_overdrawn_gets_no_answer_to_his_first_words()
     {
         var (server, caller) = (Identity("server"), Identity("caller"));
-        using var spender = new Spender();
+        using var spender = new Spender(TimeProvider.System);
         await using var host = await Serve(server, new FixedView(server.Id, MemberOf(server, 1)) { Unnamed = 1 }, guard: spender.Guard, seek: async hosts =>
         {
             await spender.OverdrawAsync(hosts[0]);
@@ -198,7 +199,7 @@ public sealed class PeerTests : IAsyncDisposable
     public async Task Certificates_are_not_looked_at_once_their_address_is_overdrawn()
     {
         var (server, caller) = (Identity("server"), Identity("caller"));
-        using var spender = new Spender();
+        using var spender = new Spender(TimeProvider.System);
         await using var host = await Serve(server, new FixedView(server.Id, MemberOf(server, 1), MemberOf(caller, 2)), guard: spender.Guard);
         Assert.True(await Speaks(_flock.AddressOf(1), caller));
 
