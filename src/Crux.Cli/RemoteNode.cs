@@ -93,6 +93,9 @@ internal sealed class RemoteNode : IDisposable
         AuthenticationException when shown is { } stranger => new(ExitCode.Refused,
             $"At {_address} is node {stranger}, and nothing here says that it is of your flock. Compare that with what 'crux status' shows on the machine, and give it once with --node-id {stranger}: "
             + $"the flock's other nodes are known by it then ({Known.Path})."),
+        IOException or SocketException { SocketErrorCode: SocketError.ConnectionReset } when shown is null => new(ExitCode.Unreachable,
+            $"{_address} hangs up before it says who it is. A node does so to a machine whose handshakes were too many or too dear, for up to 75 s after the last: try again then, "
+            + "or try another node. If it stays so, a process of this machine keeps knocking there, or that is no node of Crux."),
         AuthenticationException or IOException => new(ExitCode.Refused,
             $"Who is at {_address} ends the connection: no node of Crux, or one that this key is no operator for. See 'crux operator list' on a node."),
         OperationCanceledException => new(ExitCode.Timeout, $"{_address} takes no connection within the time: off, cut off, or a firewall is in between. Try another node, or give it longer with --timeout 30s."),
