@@ -19,9 +19,6 @@ internal static class Hostile
     private const long MostMoreKb = 64 * 1024;
     private const int LeastWindows = 9, MostWindows = 24;
     private const double StillGrowing = 1.05;
-    // As any service runs: the load program holds optimising back otherwise, for as long as anything new is called, and one that is attacked all the
-    // while would be compared with itself before it was compiled.
-    private static readonly Dictionary<string, string> AsAnyService = new() { ["DOTNET_TieredPGO"] = "1", ["DOTNET_TC_CallCountingDelayMs"] = "64" };
 
     private static readonly TimeSpan BaselineTime = TimeSpan.FromSeconds(12);
     private static readonly TimeSpan ChainTime = TimeSpan.FromSeconds(60);
@@ -46,9 +43,9 @@ internal static class Hostile
         var key = Path.ChangeExtension(honest.FlockFile, ".operator");
         await LabOrders.GiveAsync(honest, cancellationToken, "flock", "seal", "--expect", "3", "--operator-key", key);
         await LabOrders.GiveAsync(honest, cancellationToken, "trust", "deny", "thief", "galumph2", "--operator-key", key);
-        var server = new LoadServer(target, "galumph2_3", settings: new Dictionary<string, string>(AsAnyService) { ["DOTNET_GCgen0MaxBudget"] = "1000000" });
+        var server = new LoadServer(target, "galumph2_3", settings: new Dictionary<string, string>(Measurement.AsAnyService) { ["DOTNET_GCgen0MaxBudget"] = "1000000" });
         await LabFlock.WhenListedAsync(flock.Nodes, [server], LabFlock.Patience, cancellationToken);
-        var caller = new LoadCaller(honest, "galumph2", loops: 16, pauseMs: 0, settings: AsAnyService);
+        var caller = new LoadCaller(honest, "galumph2", loops: 16, pauseMs: 0, settings: Measurement.AsAnyService);
         await caller.CallsAsync(5_000, cancellationToken);
         using var cage = new CpuCage(Percent);
 

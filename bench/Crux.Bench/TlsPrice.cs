@@ -11,12 +11,6 @@ internal static class TlsPrice
     private const int Callers = 32;
     private const int Calls = 120_000;
 
-    /// <summary>
-    /// As the runtime runs any service: the load program holds optimising back (Directory.Build.props and its project say
-    /// why), and code that isn't optimised yet costs four times as much, with TLS or without.
-    /// </summary>
-    private static readonly Dictionary<string, string> AsAnyService = new() { ["DOTNET_TieredPGO"] = "1", ["DOTNET_TC_CallCountingDelayMs"] = "64" };
-
     public static Bench Bench { get; } = new(
         "tls",
         "The same service twice in one process: pinned mutual TLS 1.3 with a rule that allows the call in mode strict, and plaintext gRPC without anything (which only this bench has). 32 callers in the same process, 100 B, 120,000 calls a run, 5 runs of each taking turns there and back, after a warm-up until a call costs no less than in the round before. The runtime's own settings, as any service has them. CPU is of both ends together, in one process on all cores.",
@@ -29,7 +23,7 @@ internal static class TlsPrice
         var key = Path.ChangeExtension(node.FlockFile, ".operator");
         await LabOrders.GiveAsync(node, cancellationToken, "flock", "seal", "--solo", "--operator-key", key);
         await LabOrders.GiveAsync(node, cancellationToken, "trust", "allow", "bench", "galumph2", "--operator-key", key);
-        var told = await Measurement.RunAsync(node, "tls", ["--runs", $"{Runs}", "--calls", $"{Calls}"], cancellationToken, AsAnyService);
+        var told = await Measurement.RunAsync(node, "tls", ["--runs", $"{Runs}", "--calls", $"{Calls}"], cancellationToken, Measurement.AsAnyService);
         return
         [
             Compare(told, "pinned", "CPU per call", "CpuUs", 1.6, "us", isMost: true),
