@@ -12,6 +12,9 @@ internal sealed record Surroundings(TimeProvider Time, Func<NetAddress, Cancella
 
     public static Surroundings Real { get; } = new(TimeProvider.System, ConnectByKernelAsync);
 
+    /// <summary>Makes what stands before a listener's TLS, by the clock that it is given.</summary>
+    public Func<TimeProvider, HandshakeGuard> NewGuard { get; init; } = time => new HandshakeGuard(time);
+
     public static Surroundings Of(string socket) => Known.GetValueOrDefault(Path.GetFullPath(socket), Real);
 
     /// <summary>Whoever uses this socket from now on lives in these, until they are taken down.</summary>

@@ -35,7 +35,7 @@ internal sealed class PinnedListener : IDisposable
     {
         (_process, Keys, _reporter) = (process, keys, reporter);
         _connections = new PeerConnections(process.Nodes, keys.Services, process.Link.Time);
-        _guard = new HandshakeGuard(process.Link.Time);
+        _guard = process.Surroundings.NewGuard(process.Link.Time);
         keys.Dropped += EndDropped;
     }
 

@@ -203,7 +203,7 @@ public sealed class PeerTests : IAsyncDisposable
         await using var host = await Serve(server, new FixedView(server.Id, MemberOf(server, 1), MemberOf(caller, 2)), guard: spender.Guard);
         Assert.True(await Speaks(_flock.AddressOf(1), caller));
 
-        Assert.False(await Speaks(_flock.AddressOf(1), caller, socket => new Halting(socket, () => spender.OverdrawAsync(NetAddress.From((IPEndPoint)socket.LocalEndPoint!)))));
+        Assert.False(await Speaks(_flock.AddressOf(1), caller, socket => new HaltingStream(socket, () => spender.OverdrawAsync(NetAddress.From((IPEndPoint)socket.LocalEndPoint!)))));
     }
 
     public async ValueTask DisposeAsync()
@@ -290,19 +290,6 @@ public sealed class PeerTests : IAsyncDisposable
         catch (IOException)
         {
             return false;
-        }
-    }
-
-    // A client's second write holds its certificates.
-    private sealed class Halting(Socket socket, Func<Task> beforeSecondWrite) : NetworkStream(socket, ownsSocket: true)
-    {
-        private int _writes;
-
-        public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
-        {
-            if (++_writes == 2)
-                await beforeSecondWrite();
-            await base.WriteAsync(buffer, cancellationToken);
         }
     }
 }
