@@ -1,12 +1,13 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Crux.System.Tests.Lab;
 
 namespace Crux.Bench;
 
 /// <summary>Ten processes whose leader is lost again and again, while clients on nodes that are never lost call.</summary>
-internal static class LeaderStorm
+internal static partial class LeaderStorm
 {
     private const int Hosts = 10;
     private const int Spared = 3;
@@ -65,6 +66,7 @@ internal static class LeaderStorm
         return
         [
             Row.OfCount("losses", string.Create(CultureInfo.InvariantCulture, $"{storm.Strikes}, {storm.LeadersLost} of them of the node that led; whole again and all listed {whole.TotalSeconds:0} s after the last one")),
+            Row.OfCount("what held that up: the proofs of health last asked of those who were evicted", Proofs(flock)),
             Row.OfFailures("calls to instances on nodes that survive", reports[0].Failed + reports[0].Indeterminate, reports[0].Calls),
             Row.OfFailures("idempotent calls to instances anywhere", reports[1].Failed + reports[1].Indeterminate, reports[1].Calls, string.Create(CultureInfo.InvariantCulture, $"{reports[1].Attempts:N0} attempts")),
             Row.OfFailures("other calls to instances anywhere", reports[2].Failed, reports[2].Calls, string.Create(CultureInfo.InvariantCulture, $"{reports[2].Indeterminate} indeterminate, of {Others} in flight at each loss")),
@@ -90,6 +92,16 @@ internal static class LeaderStorm
             cancellationToken);
         return [.. flock.Nodes.OrderBy(node => voters.Contains(node.Name)).Take(Spared)];
     }
+
+    private static string Proofs(LabFlock flock)
+    {
+        var seconds = flock.Nodes.Select(node => ProofAsked().Matches(node.Process.Out + node.Process.Error)).Where(asked => asked.Count > 0)
+            .Select(asked => int.Parse(asked[^1].Groups[1].Value, CultureInfo.InvariantCulture)).OrderDescending().ToList();
+        return seconds.Count == 0 ? "none" : $"{string.Join(", ", seconds)} s";
+    }
+
+    [GeneratedRegex(@"has heard and been heard for (\d+) s")]
+    private static partial Regex ProofAsked();
 
     // How often something went down, of each place, as the flock's history has it.
     private static async Task<int> RecordedAsync(FulcrumHost node, CancellationToken cancellationToken)
