@@ -40,6 +40,21 @@ public sealed class DoctorTests
     }
 
     [Theory]
+    [InlineData(Missing, Departure.Evicted, ProbeOutcome.Answer, "evicted")]
+    [InlineData("gone", Departure.Evicted, ProbeOutcome.Answer, "evicted")]
+    [InlineData("gone", Departure.Evicted, ProbeOutcome.Refused, "not-running")]
+    [InlineData("gone", Departure.Left, ProbeOutcome.Answer, "joining")]
+    [InlineData("10.0.0.67", Departure.Evicted, ProbeOutcome.Answer, "joining")]
+    public async Task Who_was_a_member_is_found_by_its_name_and_said_to_be_evicted_while_it_answers(string asked, Departure why, ProbeOutcome udp, string code)
+    {
+        var gone = new Member { Id = StaticNode.Id(66), Name = "gone", Address = NetAddress.V4(0x0a000042, 23123), Incarnation = 1 };
+        await using var node = await StaticNode.StartAsync(it => (it.Desk.Probe, it.Desk.Standing) = (new ProbeResult(udp, udp, null), StaticDesk.Crowded with { Departed = [new(gone, why)] }));
+        var finding = Assert.Single((await node.RunAsync("doctor", asked, "--json")).Json.GetProperty("findings").EnumerateArray());
+        Assert.Equal(code, finding.GetProperty("code").GetString());
+        Assert.StartsWith(asked == "gone" ? Missing : asked, finding.GetProperty("what").GetString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("lab", "prod", "wrong-bloc")]
     [InlineData("main", "test", "wrong-name")]
     [InlineData("main", "prod", "foreign-flock")]

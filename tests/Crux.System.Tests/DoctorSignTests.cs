@@ -67,6 +67,25 @@ public sealed class DoctorSignTests
         await flock.WhenWholeAsync(flock.Nodes, LabFlock.Patience, stopping);
     }
 
+    [Fact]
+    public async Task A_member_says_of_a_node_that_stood_still_twice_that_it_was_evicted()
+    {
+        var stopping = TestContext.Current.CancellationToken;
+        await using var flock = await LabFlock.StartAsync(4, stopping);
+        var (asker, sleeper) = (flock.Nodes[0], flock.Nodes[^1]);
+
+        // The second proof lasts half a minute, and the first is over before anybody can ask.
+        for (var time = 0; time < 2; time++)
+        {
+            await flock.WhenWholeAsync(flock.Nodes, LabFlock.Patience, stopping);
+            sleeper.Process.Signal(LabSignal.Stop);
+            await flock.WhenWholeAsync([.. flock.Nodes.SkipLast(1)], LabFlock.Patience, stopping);
+            sleeper.Process.Signal(LabSignal.Continue);
+        }
+
+        await SaysAsync(asker, sleeper.Name, "evicted", stopping);
+    }
+
     private static async Task RulesAsync(FulcrumHost node, string rules, CancellationToken stopping)
     {
         var run = node.Host.Start("nft", "sh", ["-c", rules]);

@@ -10,10 +10,10 @@ internal static class DoctorCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var address = new Argument<string>("ADDRESS") { Description = "Where a node should be: 10.0.0.2, or 10.0.0.2:23123", Arity = ArgumentArity.ZeroOrOne };
+        var address = new Argument<string>("ADDRESS") { Description = "Where a node should be: 10.0.0.2, or 10.0.0.2:23123; or the name of one that is or was a member", Arity = ArgumentArity.ZeroOrOne };
         var command = new TaughtCommand("doctor", "Says why this node is alone, or why the one at an address is missing, and what to do.")
         {
-            Examples = [("crux doctor", "this node"), ("crux doctor 10.0.0.7", "why is that one no member?"), ("crux doctor 10.0.0.7 --json | jq -r '.findings[].code'", "for a program")],
+            Examples = [("crux doctor", "this node"), ("crux doctor 10.0.0.7", "why is that one no member?"), ("crux doctor node7", "where has that one gone?"), ("crux doctor 10.0.0.7 --json | jq -r '.findings[].code'", "for a program")],
         };
         command.Add(UnsetVariable.Refuse(address));
         command.SetAction((parsed, token) =>

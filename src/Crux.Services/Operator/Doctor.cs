@@ -1,5 +1,6 @@
 using System.Globalization;
 using Crux.Machines.Flock;
+using Crux.Machines.Flock.Events;
 using Crux.Machines.Flock.Keys;
 
 namespace Crux.Services.Operator;
@@ -25,7 +26,8 @@ internal static class Doctor
         if (standing.Evicted is { } evicted)
         {
             yield return new("evicted", true, evicted,
-                "Nothing, if this machine was paused or cut off: it takes seconds. If it lasts, datagrams are lost on their way to it: look at its cable and switch port, its firewall, and its load.");
+                "Wait that long: the more often it was evicted of late, the longer, and a restart begins a long wait anew. "
+                + "If it takes longer than that, or happens again, datagrams are lost on their way to it: look at its cable and switch port, its firewall, and its load.");
         }
         foreach (var problem in standing.NotWritten)
             yield return new("not-written", true, problem, "Make room on that disk ('df'), or mend it; it is tried again every few seconds. Until then this node can't take new keys or vote.");
@@ -165,8 +167,13 @@ internal static class Doctor
             return new("own-firewall", true, $"{address} belongs to this flock and answers, and nothing at all has come to UDP port {standing.Port} here: this machine's own firewall drops it.",
                 $"Allow UDP and TCP port {standing.Port} in: 'nft list ruleset' shows what forbids it.");
         }
+        if (standing.Departed.FirstOrDefault(left => left.Member.Address == address) is { Why: Departure.Evicted } evicted)
+        {
+            return new("evicted", true, $"{address} was {evicted.Member.Name}, which fell silent and was evicted. It answers again, and is let in once it has proved that it hears and is heard.",
+                "Wait: that takes seconds after one eviction, and minutes after several. 'crux doctor' there says how long.");
+        }
         return isInRange
-            ? new("joining", true, $"{address} belongs to this flock, answers, and is not a member yet.", "It joins in a moment; if it does not, it waits for approval or was denied: see 'crux node list', then 'crux node approve NODE'. 'crux doctor' there says which.")
+            ? new("joining", true, $"{address} belongs to this flock, answers, and is not a member yet.", "It joins in a moment; if it does not, it waits out an eviction, or for approval, or was denied: 'crux doctor' there says which. See 'crux node list', then 'crux node approve NODE'.")
             : new("out-of-range", true, $"{address} belongs to this flock and lies outside of where this node looks ({Places(standing)}).", "Start fulcrum with a --range that holds it, or with it as a --contact. Having been asked now, they will join for this time.");
     }
 

@@ -216,10 +216,10 @@ internal sealed class OperatorService(
         NetAddress address = default;
         if (request.Address.Length > 0)
         {
-            if (view.Members.FirstOrDefault(member => member.Name == request.Address) is { } named)
+            if (await FindAsync(request.Address, view, context) is { } named)
                 address = named.Address;
             else if (!NetAddress.TryParse(request.Address, out address))
-                throw Invalid($"'{request.Address}' is no address, nor a member's name: write 10.0.0.2 or 10.0.0.2:{node.Address.Port}.");
+                throw Invalid($"'{request.Address}' is no address, nor the name of a member that this node has known: write 10.0.0.2 or 10.0.0.2:{node.Address.Port}.");
             if (address.IsV4 != node.Address.IsV4)
                 throw Invalid($"'{request.Address}' is an {address.FamilyName} address, and this node speaks {node.Address.FamilyName}: a flock speaks one of the two. Give fulcrum there an --address like this node's {node.Address.ToIPAddress()}.");
             address = address.Port == 0 ? address.WithPort(node.Address.Port) : address;
@@ -236,6 +236,11 @@ internal sealed class OperatorService(
             reply.Findings.Add(Doctor.OfSelf(view, standing, held, node, received).Select(StandingShape.Of));
         return reply;
     }
+
+    // Who is missing is in no view any more.
+    private async Task<Member?> FindAsync(string name, GroupSnapshot view, ServerCallContext context) =>
+        view.Members.FirstOrDefault(member => member.Name == name)
+        ?? (await AtDesk(orders.LookAsync(context.CancellationToken))).Departed.LastOrDefault(left => left.Member.Name == name)?.Member;
 
     // A status that lacks a detail is worth more at 3 a.m. than none.
     private async Task<FlockStanding> LookAsync(ServerCallContext context)
