@@ -144,8 +144,8 @@ internal static class Doctor
         return probe.Tcp switch
         {
             ProbeOutcome.Answer => new("firewall", true,
-                $"{address} takes TCP connections and no UDP comes back: a firewall drops UDP, or that node has another secret and does not find this one.",
-                $"Allow UDP port {address.Port} both ways on both machines ('nft list ruleset'); then compare the flock files' fingerprints with 'fulcrum check'."),
+                $"{address} takes TCP connections and no UDP comes back: a firewall drops UDP, fulcrum hangs there, or that node has another secret and does not find this one.",
+                $"If 'crux status' there gets no answer, restart fulcrum. Else allow UDP port {address.Port} both ways on both machines ('nft list ruleset'); then compare the flock files' fingerprints with 'fulcrum check'."),
             ProbeOutcome.Refused => new("firewall", true,
                 $"{address.ToIPAddress()} is up, nothing listens on its TCP port {address.Port}, and UDP is swallowed: fulcrum is down there, and a firewall drops UDP.",
                 $"Start fulcrum there, and allow UDP and TCP port {address.Port}."),

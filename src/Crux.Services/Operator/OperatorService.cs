@@ -219,7 +219,7 @@ internal sealed class OperatorService(
             if (await FindAsync(request.Address, view, context) is { } named)
                 address = named.Address;
             else if (!NetAddress.TryParse(request.Address, out address))
-                throw Invalid($"'{request.Address}' is no address, nor the name of a member that this node has known: write 10.0.0.2 or 10.0.0.2:{node.Address.Port}.");
+                throw Invalid($"'{request.Address}' is no address, nor a name that this node remembers: write 10.0.0.2 or 10.0.0.2:{node.Address.Port}.");
             if (address.IsV4 != node.Address.IsV4)
                 throw Invalid($"'{request.Address}' is an {address.FamilyName} address, and this node speaks {node.Address.FamilyName}: a flock speaks one of the two. Give fulcrum there an --address like this node's {node.Address.ToIPAddress()}.");
             address = address.Port == 0 ? address.WithPort(node.Address.Port) : address;
