@@ -10,6 +10,7 @@ public sealed class DoctorTests
 {
     private const string Missing = "10.0.0.66";
 
+    private static readonly Member Gone = new() { Id = StaticNode.Id(66), Name = "gone", Address = NetAddress.V4(0x0a000042, 23123), Incarnation = 1 };
     private static readonly CloneSeen Copied = new(StaticNode.Id(10), "node10", StaticNode.At(10), NetAddress.V4(0x0a000063, 23123));
 
     [Theory]
@@ -47,11 +48,19 @@ public sealed class DoctorTests
     [InlineData("10.0.0.67", Departure.Evicted, ProbeOutcome.Answer, "joining")]
     public async Task Who_was_a_member_is_found_by_its_name_and_said_to_be_evicted_while_it_answers(string asked, Departure why, ProbeOutcome udp, string code)
     {
-        var gone = new Member { Id = StaticNode.Id(66), Name = "gone", Address = NetAddress.V4(0x0a000042, 23123), Incarnation = 1 };
-        await using var node = await StaticNode.StartAsync(it => (it.Desk.Probe, it.Desk.Standing) = (new ProbeResult(udp, udp, null), StaticDesk.Crowded with { Departed = [new(gone, why)] }));
+        await using var node = await StaticNode.StartAsync(it => (it.Desk.Probe, it.Desk.Standing) = (new ProbeResult(udp, udp, null), StaticDesk.Crowded with { Departed = [new(Gone, why)] }));
         var finding = Assert.Single((await node.RunAsync("doctor", asked, "--json")).Json.GetProperty("findings").EnumerateArray());
         Assert.Equal(code, finding.GetProperty("code").GetString());
         Assert.StartsWith(asked == "gone" ? Missing : asked, finding.GetProperty("what").GetString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_that_is_out_itself_does_not_blame_those_whom_it_evicted_meanwhile()
+    {
+        await using var node = await StaticNode.StartAsync(it => (it.Desk.Probe, it.Desk.Standing) = (
+            new ProbeResult(ProbeOutcome.Answer, ProbeOutcome.Answer, null),
+            StaticDesk.Crowded with { Departed = [new(Gone, Departure.Evicted)], Evicted = new SelfEvicted(TimeSpan.FromSeconds(30)).Text }));
+        Assert.Contains("The flock evicted this node", (await node.RunAsync("doctor", "gone", "--json")).Json.GetProperty("findings")[0].GetProperty("what").GetString(), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -167,6 +167,9 @@ internal static class Doctor
             return new("own-firewall", true, $"{address} belongs to this flock and answers, and nothing at all has come to UDP port {standing.Port} here: this machine's own firewall drops it.",
                 $"Allow UDP and TCP port {standing.Port} in: 'nft list ruleset' shows what forbids it.");
         }
+        // Who was cut off has evicted the others, and they are well.
+        if (standing.Evicted is { } itself)
+            return new("evicted", true, $"{address} belongs to this flock and answers. {itself}", "See 'crux doctor' without an address.");
         if (standing.Departed.FirstOrDefault(left => left.Member.Address == address) is { Why: Departure.Evicted } evicted)
         {
             return new("evicted", true, $"{address} was {evicted.Member.Name}, which fell silent and was evicted. It answers again, and is let in once it has proved that it hears and is heard.",
