@@ -10,7 +10,6 @@ public sealed class DoctorTests
 {
     private const string Missing = "10.0.0.66";
 
-    private static readonly Member Gone = new() { Id = StaticNode.Id(66), Name = "gone", Address = NetAddress.V4(0x0a000042, 23123), Incarnation = 1 };
     private static readonly CloneSeen Copied = new(StaticNode.Id(10), "node10", StaticNode.At(10), NetAddress.V4(0x0a000063, 23123));
 
     [Theory]
@@ -41,26 +40,32 @@ public sealed class DoctorTests
     }
 
     [Theory]
-    [InlineData(Missing, Departure.Evicted, ProbeOutcome.Answer, "evicted")]
-    [InlineData("gone", Departure.Evicted, ProbeOutcome.Answer, "evicted")]
-    [InlineData("gone", Departure.Evicted, ProbeOutcome.Refused, "not-running")]
-    [InlineData("gone", Departure.Left, ProbeOutcome.Answer, "joining")]
-    [InlineData("10.0.0.67", Departure.Evicted, ProbeOutcome.Answer, "joining")]
-    public async Task Who_was_a_member_is_found_by_its_name_and_said_to_be_evicted_while_it_answers(string asked, Departure why, ProbeOutcome udp, string code)
+    [InlineData("10.0.0.2", ProbeOutcome.Answer, "returning")]
+    [InlineData("node2", ProbeOutcome.Answer, "returning")]
+    [InlineData("node2", ProbeOutcome.Refused, "not-running")]
+    [InlineData(Missing, ProbeOutcome.Answer, "joining")]
+    public async Task Who_has_left_is_known_by_its_address_and_its_name(string asked, ProbeOutcome udp, string code)
     {
-        await using var node = await StaticNode.StartAsync(it => (it.Desk.Probe, it.Desk.Standing) = (new ProbeResult(udp, udp, null), StaticDesk.Crowded with { Departed = [new(Gone, why)] }));
-        var finding = Assert.Single((await node.RunAsync("doctor", asked, "--json")).Json.GetProperty("findings").EnumerateArray());
-        Assert.Equal(code, finding.GetProperty("code").GetString());
-        Assert.StartsWith(asked == "gone" ? Missing : asked, finding.GetProperty("what").GetString(), StringComparison.Ordinal);
+        await using var node = await StaticNode.StartAsync(it => (it.Desk.Probe, it.Desk.Standing) = (new ProbeResult(udp, udp, null), StaticDesk.Crowded));
+        await LoseNode2Async(node);
+        Assert.Equal(code, (await node.RunAsync("doctor", asked, "--json")).Json.GetProperty("findings")[0].GetProperty("code").GetString());
+    }
+
+    [Fact]
+    public async Task Who_was_replaced_at_its_address_is_not_said_to_be_well_for_its_successor()
+    {
+        await using var node = await StaticNode.StartAsync();
+        await LoseNode2Async(node, StaticNode.Member(20, "") with { Address = StaticNode.At(2) });
+        Assert.Equal(ExitCode.Usage, (await node.RunAsync("doctor", "node2")).Code);
     }
 
     [Fact]
     public async Task A_node_that_is_out_itself_does_not_blame_those_whom_it_evicted_meanwhile()
     {
         await using var node = await StaticNode.StartAsync(it => (it.Desk.Probe, it.Desk.Standing) = (
-            new ProbeResult(ProbeOutcome.Answer, ProbeOutcome.Answer, null),
-            StaticDesk.Crowded with { Departed = [new(Gone, Departure.Evicted)], Evicted = new SelfEvicted(TimeSpan.FromSeconds(30)).Text }));
-        Assert.Contains("The flock evicted this node", (await node.RunAsync("doctor", "gone", "--json")).Json.GetProperty("findings")[0].GetProperty("what").GetString(), StringComparison.Ordinal);
+            new ProbeResult(ProbeOutcome.Answer, ProbeOutcome.Answer, null), StaticDesk.Crowded with { Evicted = new SelfEvicted(TimeSpan.FromSeconds(30)).Text }));
+        await LoseNode2Async(node);
+        Assert.Equal("evicted", (await node.RunAsync("doctor", "node2", "--json")).Json.GetProperty("findings")[0].GetProperty("code").GetString());
     }
 
     [Theory]
@@ -216,5 +221,12 @@ public sealed class DoctorTests
         Assert.Equal(ExitCode.Usage, run.Code);
         Assert.Contains("is no address", run.Error, StringComparison.Ordinal);
         Assert.Contains("a flock speaks one of the two", (await node.RunAsync("doctor", "fe80::1")).Error, StringComparison.Ordinal);
+    }
+
+    private static async Task LoseNode2Async(StaticNode node, params Member[] newcomers)
+    {
+        using var watch = await LiveRun.StartAsync(node, "watch");
+        node.View.Change(view => view with { Members = [.. view.Members.Where(member => member.Id != StaticNode.Id(2)), .. newcomers] });
+        await watch.UntilAsync(lines => lines.Any(line => line.Contains("node2 (10.0.0.2:23123) left the view", StringComparison.Ordinal)));
     }
 }

@@ -68,7 +68,7 @@ public sealed class DoctorSignTests
     }
 
     [Fact]
-    public async Task A_member_says_of_a_node_that_stood_still_twice_that_it_was_evicted()
+    public async Task A_member_says_of_a_node_that_stood_still_twice_that_it_is_returning()
     {
         var stopping = TestContext.Current.CancellationToken;
         await using var flock = await LabFlock.StartAsync(4, stopping);
@@ -83,7 +83,7 @@ public sealed class DoctorSignTests
             sleeper.Process.Signal(LabSignal.Continue);
         }
 
-        await SaysAsync(asker, sleeper.Name, "evicted", stopping);
+        await SaysAsync(asker, sleeper.Name, "returning", stopping);
     }
 
     private static async Task RulesAsync(FulcrumHost node, string rules, CancellationToken stopping)

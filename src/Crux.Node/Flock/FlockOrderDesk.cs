@@ -21,14 +21,12 @@ internal sealed class FlockOrderDesk(FlockDriver flock) : IOrderDesk
     /// <summary>How long an operator waits for a disk.</summary>
     public static readonly TimeSpan DiskPatience = TimeSpan.FromSeconds(3);
 
-    private readonly Departures _departures = new();
     private IReadOnlyList<CloneSeen> _clones = [];
     private string? _aside;
 
     /// <summary>Remembers what the doctor asks for later. From one thread at a time.</summary>
     public void Note(FlockEvent news)
     {
-        _departures.Note(news);
         if (news is CloneSeen clone && !_clones.Contains(clone))
             _clones = [.. _clones.TakeLast(MaxClones - 1), clone];
         if (news is PutAside aside)
@@ -44,7 +42,6 @@ internal sealed class FlockOrderDesk(FlockDriver flock) : IOrderDesk
         Contacts = machine.Neighbourhood.Contacts,
         Aside = _aside,
         Evicted = flock.WhyEvicted,
-        Departed = _departures.All,
         NotWritten = flock.NotWritten,
         Election = machine.Election,
     }).WaitAsync(cancellationToken);

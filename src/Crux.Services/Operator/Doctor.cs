@@ -1,6 +1,5 @@
 using System.Globalization;
 using Crux.Machines.Flock;
-using Crux.Machines.Flock.Events;
 using Crux.Machines.Flock.Keys;
 
 namespace Crux.Services.Operator;
@@ -82,10 +81,11 @@ internal static class Doctor
 
     /// <summary>What is with one address: first the surest sign.</summary>
     /// <param name="lastHeardOf">A node's name and address, as it was when it was last in view or asked to be let in.</param>
+    /// <param name="missing">The member that was at the address and is in the view no more; null where none is known.</param>
     /// <param name="datagramsReceived">At this node's own port, since it started; the probe hears at another.</param>
     public static Finding OfAddress(
         NetAddress address, ProbeResult probe, GroupSnapshot view, FlockStanding standing, KeyReport keys, NodeFacts node, Func<NodeId, (string Name, NetAddress Address)?> lastHeardOf,
-        long datagramsReceived)
+        Member? missing, long datagramsReceived)
     {
         if (address == node.Address)
             return new("self", false, $"{address} is this node itself.", "");
@@ -109,7 +109,7 @@ internal static class Doctor
         return probe.Udp switch
         {
             ProbeOutcome.Foreign => Foreign(address, probe.Stranger!, node, standing),
-            ProbeOutcome.Answer => Reached(address, standing, datagramsReceived),
+            ProbeOutcome.Answer => Reached(address, standing, missing, datagramsReceived),
             ProbeOutcome.Forbidden => new("own-firewall", true, $"This machine's own firewall lets no UDP out to {address}.", $"Allow UDP and TCP port {address.Port} out and in: 'nft list ruleset' shows what forbids it."),
             ProbeOutcome.Refused => new("not-running", true, $"{address.ToIPAddress()} is up, and nothing listens on UDP port {address.Port} there.", "Start fulcrum there ('systemctl status fulcrum'), or give both the same --port."),
             ProbeOutcome.NoWay => new("no-machine", true, $"There is no machine at {address.ToIPAddress()}, or no way to it.", "Check the address, the power and the cable there, and the route here: 'ip neigh' and 'ip route get ADDRESS'."),
@@ -156,7 +156,7 @@ internal static class Doctor
         };
     }
 
-    private static Finding Reached(NetAddress address, FlockStanding standing, long datagramsReceived)
+    private static Finding Reached(NetAddress address, FlockStanding standing, Member? missing, long datagramsReceived)
     {
         var isLookedAt = standing.Contacts.Contains(address);
         var isInRange = isLookedAt || standing.Ranges.Any(range => range.Contains(address));
@@ -170,10 +170,10 @@ internal static class Doctor
         // Who was cut off has evicted the others, and they are well.
         if (standing.Evicted is { } itself)
             return new("evicted", true, $"{address} belongs to this flock and answers. {itself}", "See 'crux doctor' without an address.");
-        if (standing.Departed.FirstOrDefault(left => left.Member.Address == address) is { Why: Departure.Evicted } evicted)
+        if (missing is not null)
         {
-            return new("evicted", true, $"{address} was {evicted.Member.Name}, which fell silent and was evicted. It answers again, and is let in once it has proved that it hears and is heard.",
-                "Wait: that takes seconds after one eviction, and minutes after several. 'crux doctor' there says how long.");
+            return new("returning", true, $"{address} was {missing.Name}, which left the view. It answers again, and is not a member yet.",
+                "Wait: who was evicted first proves that it hears and is heard, for seconds after one eviction and minutes after several. 'crux doctor' there says how long.");
         }
         return isInRange
             ? new("joining", true, $"{address} belongs to this flock, answers, and is not a member yet.", "It joins in a moment; if it does not, it waits out an eviction, or for approval, or was denied: 'crux doctor' there says which. See 'crux node list', then 'crux node approve NODE'.")

@@ -28,9 +28,6 @@ public sealed record FlockStanding(
     /// <summary>Why the flock evicted this node, and what lets it in again; null while it is a member.</summary>
     public string? Evicted { get; init; }
 
-    /// <summary>Members that left this node's view, at whose addresses nobody has joined since; one for each address, the last to leave last.</summary>
-    public IReadOnlyList<MemberLeft> Departed { get; init; } = [];
-
     /// <summary>How the election stands at this node; null where there is none.</summary>
     public ElectionReport? Election { get; init; }
 

@@ -42,6 +42,13 @@ internal sealed class GroupChronicle(IGroupView group, OperatorEvents events, Ti
             return (_last?.Find(node) ?? _former.GetValueOrDefault(node)) is { } member ? (member.Name, member.Address) : _askers.TryGetValue(node, out var asker) ? asker : null;
     }
 
+    /// <summary>Of those that match, the last to leave that is neither back in <paramref name="view"/> nor replaced there at its address; null where there is none.</summary>
+    public Member? Missing(GroupSnapshot view, Func<Member, bool> matches)
+    {
+        lock (_gate)
+            return _former.Values.LastOrDefault(gone => matches(gone) && !view.Members.Any(member => member.Id == gone.Id || member.Address == gone.Address));
+    }
+
     /// <summary>Remembers who asks to be let in.</summary>
     public void NoteAskers(IEnumerable<PendingNode> askers)
     {

@@ -216,7 +216,7 @@ internal sealed class OperatorService(
         NetAddress address = default;
         if (request.Address.Length > 0)
         {
-            if (await FindAsync(request.Address, view, context) is { } named)
+            if ((view.Members.FirstOrDefault(IsNamed) ?? chronicle.Missing(view, IsNamed)) is { } named)
                 address = named.Address;
             else if (!NetAddress.TryParse(request.Address, out address))
                 throw Invalid($"'{request.Address}' is no address, nor a name that this node remembers: write 10.0.0.2 or 10.0.0.2:{node.Address.Port}.");
@@ -231,16 +231,13 @@ internal sealed class OperatorService(
         var held = await KeysAsync(context);
         var received = (long)traffic.Read().DatagramsReceived;
         if (probe is not null)
-            reply.Findings.Add(StandingShape.Of(Doctor.OfAddress(address, probe, view, standing, held, node, chronicle.LastHeardOf, received)));
+            reply.Findings.Add(StandingShape.Of(Doctor.OfAddress(address, probe, view, standing, held, node, chronicle.LastHeardOf, chronicle.Missing(view, gone => gone.Address == address), received)));
         else
             reply.Findings.Add(Doctor.OfSelf(view, standing, held, node, received).Select(StandingShape.Of));
         return reply;
-    }
 
-    // Who is missing is in no view any more.
-    private async Task<Member?> FindAsync(string name, GroupSnapshot view, ServerCallContext context) =>
-        view.Members.FirstOrDefault(member => member.Name == name)
-        ?? (await AtDesk(orders.LookAsync(context.CancellationToken))).Departed.LastOrDefault(left => left.Member.Name == name)?.Member;
+        bool IsNamed(Member member) => member.Name == request.Address;
+    }
 
     // A status that lacks a detail is worth more at 3 a.m. than none.
     private async Task<FlockStanding> LookAsync(ServerCallContext context)
