@@ -73,7 +73,7 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
             if (Host is { } host)
                 return await AskThereAsync(host, command, token);
             using var node = await NodeConnection.OpenAsync(SocketPath, Timeout, token);
-            return await command(node, token);
+            return await AskOpenAsync(node, command, token);
         },
         cancellationToken);
 
@@ -161,7 +161,15 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         using var node = await NodeConnection.OpenAsync(remote, Timeout, cancellationToken);
         if (remote.IsToTell)
             await LearnAsync(remote.Known, node, cancellationToken);
-        return await command(node, cancellationToken);
+        return await AskOpenAsync(node, command, cancellationToken);
+    }
+
+    // An order that the flock may not have heard of is no success, whatever the command said of it.
+    private async Task<int> AskOpenAsync(NodeConnection node, Func<NodeConnection, CancellationToken, Task<int>> command, CancellationToken cancellationToken)
+    {
+        var code = await command(node, cancellationToken);
+        Warn(node.Unheard);
+        return code == ExitCode.Ok && node.Unheard.Length > 0 ? ExitCode.No : code;
     }
 
     private async Task LearnAsync(KnownNodes known, NodeConnection node, CancellationToken cancellationToken)

@@ -71,6 +71,9 @@ internal sealed class NodeConnection : IDisposable
     /// <summary>When the command's time is over.</summary>
     public DateTime Deadline { get; }
 
+    /// <summary>Why the flock may not hear of the last order that was given here; empty where nothing is known to be in the way.</summary>
+    public string Unheard { get; set; } = "";
+
     /// <summary>For a call that is one question and one answer.</summary>
     public CallOptions Within(CancellationToken cancellationToken) => new(deadline: Deadline, cancellationToken: cancellationToken);
 

@@ -47,6 +47,7 @@ internal static class OperatorOrders
             throw;
         }
         RefuseUnwritten(reply.Unwritten);
+        node.Unheard = reply.Unheard;
         return order;
     }
 

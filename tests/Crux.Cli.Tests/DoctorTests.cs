@@ -139,13 +139,7 @@ public sealed class DoctorTests
         await using var node = await StaticNode.StartAsync(it =>
         {
             it.Keys.Now = new KeyReport { Refused = "The operator has shut this node out. Run 'crux node approve X' on a member." };
-            it.Desk.Standing = StaticDesk.Crowded with
-            {
-                Foreigners = [],
-                Unread = [],
-                ReadAt = new Instant(TimeSpan.TicksPerHour),
-                Election = new(new Id128(0x2a5c71d9_00000abc, 0), false, 0, 0, default, []) { UnledSince = new Instant(0) },
-            };
+            it.Desk.Standing = StaticDesk.Unled(here: 0, gone: 0) with { Ranges = StaticDesk.Crowded.Ranges };
         });
         var finding = Assert.Single((await node.RunAsync("doctor", "--json")).Json.GetProperty("findings").EnumerateArray());
         Assert.Equal("approval-pending", finding.GetProperty("code").GetString());
@@ -158,14 +152,7 @@ public sealed class DoctorTests
         await using var node = await StaticNode.StartAsync(it =>
         {
             it.View.Start(view => view with { Leader = null });
-            it.Desk.Standing = StaticDesk.Crowded with
-            {
-                Foreigners = [],
-                Unread = [],
-                Evicted = new SelfEvicted(TimeSpan.FromSeconds(3)).Text,
-                ReadAt = new Instant(TimeSpan.TicksPerHour),
-                Election = new(new Id128(0x2a5c71d9_00000abc, 0), false, 0, 0, default, []) { UnledSince = new Instant(0) },
-            };
+            it.Desk.Standing = StaticDesk.Unled(here: 0, gone: 0) with { Ranges = StaticDesk.Crowded.Ranges, Evicted = new SelfEvicted(TimeSpan.FromSeconds(3)).Text };
         });
         var finding = Assert.Single((await node.RunAsync("doctor", "--json")).Json.GetProperty("findings").EnumerateArray());
         Assert.Equal("evicted", finding.GetProperty("code").GetString());

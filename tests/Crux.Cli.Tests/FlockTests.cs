@@ -107,6 +107,19 @@ public sealed class FlockTests
     }
 
     [Fact]
+    public async Task A_loss_is_accepted_where_members_are_unreachable_and_names_the_witness_first()
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = StaticDesk.Unled(here: 1, gone: 2));
+        var key = node.WriteKey();
+        Assert.Equal(ExitCode.No, (await node.RunAsync("flock", "accept-loss", "--operator-key", key)).Code);
+
+        node.View.Change(view => view with { Members = [.. view.Members.Select(member => member.Id == view.Self ? member : member with { Status = MemberStatus.Unreachable })] });
+        var run = await node.RunAsync("flock", "accept-loss", "--operator-key", key);
+        Assert.Equal((ExitCode.Ok, "2 unreachable members are given up.\n"), (run.Code, run.Out));
+        Assert.Equal([StaticNode.Id(1), StaticNode.Id(2), StaticNode.Id(10)], OrderNodes.Read(Assert.Single(node.Desk.Orders).Payload.Span));
+    }
+
+    [Fact]
     public async Task A_refounding_shows_who_is_missing_first_and_is_done_when_it_is_meant()
     {
         await using var node = await StaticNode.StartAsync();

@@ -1,10 +1,72 @@
+using Crux.Machines.Flock.Events;
+using Crux.Machines.Flock.Keys;
 using Grpc.Core;
 
 namespace Crux.Cli.Tests;
 
-/// <summary>What an operator is told of an order whose answer did not come.</summary>
+/// <summary>What an operator is told of an order whose answer did not come, or that the flock may not hear of.</summary>
 public sealed class OrderTests
 {
+    private static readonly KeyReport Revoked = new() { Generation = 3, ShutOut = [new ShutOutNode(StaticNode.Id(1), 5, IsRevoked: true)] };
+
+    [Theory]
+    [InlineData("was put aside")]
+    [InlineData("waits for approval")]
+    [InlineData("has revoked this node")]
+    public async Task A_node_that_is_kept_out_takes_no_order_and_says_why(string why)
+    {
+        await using var node = await StaticNode.StartAsync(it => (it.Desk.Standing, it.Keys.Now) = why switch
+        {
+            "was put aside" => (StaticDesk.Crowded with { Aside = why }, it.Keys.Now),
+            "waits for approval" => (StaticDesk.Crowded, new KeyReport { Refused = why }),
+            _ => (StaticDesk.Crowded, Revoked),
+        });
+        var key = node.WriteKey();
+        foreach (var command in (string[][])[["key", "rotate"], ["node", "revoke", "node2"], ["trust", "allow", "web", "galumph2"]])
+        {
+            var run = await node.RunAsync([.. command, "--operator-key", key]);
+            Assert.Equal(ExitCode.Refused, run.Code);
+            Assert.Contains("give the command on a member", run.Error, StringComparison.Ordinal);
+            Assert.Contains(why, run.Error, StringComparison.Ordinal);
+        }
+        Assert.Empty(node.Desk.Orders);
+    }
+
+    [Fact]
+    public async Task Who_has_revoked_every_node_can_undo_it_on_one_of_them()
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Keys.Now = Revoked);
+        var run = await node.RunAsync("node", "approve", "node1", "--operator-key", node.WriteKey());
+        Assert.Single(node.Desk.Orders);
+        Assert.Equal(ExitCode.No, run.Code);
+        Assert.Contains("if any is left, give the command there too", run.Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("node", "revoke", "node2")]
+    [InlineData("trust", "allow", "web", "galumph2")]
+    public async Task An_order_to_a_node_that_was_evicted_is_taken_and_is_no_success(params string[] command)
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = StaticDesk.Crowded with { Evicted = new SelfEvicted(TimeSpan.FromSeconds(30)).Text });
+        var run = await node.RunAsync([.. command, "--operator-key", node.WriteKey(), "--json"]);
+        Assert.Single(node.Desk.Orders);
+        Assert.Equal(ExitCode.No, run.Code);
+        Assert.Contains(run.Json.GetProperty("warnings").EnumerateArray(), warning => warning.GetString()!.StartsWith("The flock does not have this order yet", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(0, 0, ExitCode.No)]
+    [InlineData(1, 2, ExitCode.No)]
+    [InlineData(2, 1, ExitCode.Ok)]
+    public async Task Without_a_leader_an_order_is_a_success_where_most_voters_are_here(int here, int gone, int code)
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = StaticDesk.Unled(here, gone));
+        var run = await node.RunAsync("node", "revoke", "node2", "--operator-key", node.WriteKey());
+        Assert.Single(node.Desk.Orders);
+        Assert.Equal(code, run.Code);
+        Assert.Equal(code == ExitCode.No, run.Out.Contains("! Only a part of the flock may have this order", StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData(StatusCode.Unavailable)]
     [InlineData(StatusCode.Internal)]

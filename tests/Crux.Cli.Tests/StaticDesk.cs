@@ -27,6 +27,17 @@ internal sealed class StaticDesk : IOrderDesk, IDisposable
             [.. voters.Select(id => new VoterReport(id, id.Brief, NetAddress.V4(0x0a000001, 23123), VoterPresence.Here))]),
     };
 
+    /// <summary>Of a node that has followed no elected leader for an hour; the voters are node1, node2 and so on, those that are here first.</summary>
+    public static FlockStanding Unled(int here, int gone) => FlockStanding.None with
+    {
+        ReadAt = new Instant(TimeSpan.TicksPerHour),
+        Election = new(new Id128(0x2a5c71d9_00000abc, 0), true, 4, 0, default,
+            [.. Enumerable.Range(1, here + gone).Select(n => new VoterReport(StaticNode.Id(n), $"node{n}", StaticNode.At(n), n <= here ? VoterPresence.Here : VoterPresence.Gone))])
+        {
+            UnledSince = new Instant(0),
+        },
+    };
+
     public FlockStanding Standing { get; set; } = FlockStanding.None;
 
     public OperatorKey Key { get; } = OperatorKey.Create();

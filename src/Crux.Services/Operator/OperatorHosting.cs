@@ -25,6 +25,7 @@ public static class OperatorHosting
         services.TryAddSingleton<IOrderDesk, NoOrderDesk>();
         services.TryAddSingleton<IKeyDesk, NoKeyDesk>();
         services.TryAddSingleton<OrderTurns>();
+        services.TryAddSingleton<OrderReach>();
         services.TryAddSingleton<RuleBoard>();
         services.TryAddSingleton<CallLog>();
         services.TryAddSingleton<ILocalNames, AnyLocalNames>();

@@ -19,6 +19,7 @@ internal sealed class OperatorService(
     LogLevelOverrides logLevels,
     IOrderDesk orders,
     OrderTurns turns,
+    OrderReach reach,
     IKeyDesk keys) : Protos.Operator.OperatorBase
 {
     private const int SecretBytes = 32;
@@ -188,11 +189,14 @@ internal sealed class OperatorService(
     {
         if (request.Order.Length > OperatorOrder.MaxBytes)
             throw Invalid($"An order has at most {OperatorOrder.MaxBytes} bytes; this one has {request.Order.Length}.");
+        // What can't be read the flock refuses, and says why.
+        var order = OperatorOrder.TryRead(request.Order.Span, out var read) ? read : null;
+        var unheard = await AtDesk(reach.JudgeAsync(order?.Kind ?? OrderKind.None, context.CancellationToken));
         if (await AtDesk(turns.PlaceAsync(request.Order.Memory, request.HasRosterBefore ? request.RosterBefore.Memory : default(ReadOnlyMemory<byte>?), context.CancellationToken)) is { } problem)
             throw RpcFault.WrongPlace(problem);
-        if (OperatorOrder.TryRead(request.Order.Span, out var order))
+        if (order is not null)
             events.Publish("order", $"The operator gave order {order.Kind}, number {order.Sequence}.");
-        return new PlaceOrderReply { Unwritten = await AtDesk(orders.FindUnwrittenAsync(context.CancellationToken)) ?? "" };
+        return new PlaceOrderReply { Unheard = unheard, Unwritten = await AtDesk(orders.FindUnwrittenAsync(context.CancellationToken)) ?? "" };
     }
 
     public override async Task<GetSealingReply> GetSealing(GetSealingRequest request, ServerCallContext context) =>

@@ -1,11 +1,13 @@
+using Crux.Machines.Flock.Authority;
 using Crux.Protos;
+using Crux.Services.Operator;
 using Google.Protobuf;
 using Grpc.Core;
 
 namespace Crux.Services.Trust;
 
 /// <summary>What <c>crux trust</c> asks of its node.</summary>
-internal sealed class RuleDeskService(RuleBoard board, CallLog log, AuditTrail audit, IGroupView view, TrustDriver? driver = null) : RuleDesk.RuleDeskBase
+internal sealed class RuleDeskService(RuleBoard board, CallLog log, AuditTrail audit, IGroupView view, OrderReach reach, TrustDriver? driver = null) : RuleDesk.RuleDeskBase
 {
     public override Task<GetRulesReply> GetRules(GetRulesRequest request, ServerCallContext context)
     {
@@ -25,9 +27,10 @@ internal sealed class RuleDeskService(RuleBoard board, CallLog log, AuditTrail a
     {
         if (driver is null)
             throw RpcFault.WrongPlace("Nobody takes rules here.");
+        var unheard = await reach.JudgeAsync(OrderKind.Rules, context.CancellationToken);
         return await driver.PlaceAsync(request.Order.Memory, request.Rules.Memory, context.CancellationToken) is { } problem
             ? throw RpcFault.WrongPlace(problem)
-            : new PlaceRulesReply { Unwritten = await driver.FindUnwrittenAsync(context.CancellationToken) ?? "" };
+            : new PlaceRulesReply { Unheard = unheard, Unwritten = await driver.FindUnwrittenAsync(context.CancellationToken) ?? "" };
     }
 
     public override Task<GetCallsReply> GetCalls(GetCallsRequest request, ServerCallContext context) =>

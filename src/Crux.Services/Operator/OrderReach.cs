@@ -1,0 +1,39 @@
+using Crux.Machines.Flock.Authority;
+using Grpc.Core;
+
+namespace Crux.Services.Operator;
+
+/// <summary>Whether the flock will hear of an order that this node is given. Who believes a revocation to hold that nobody heard of is worse off than who was refused.</summary>
+/// <remarks>Thread-safe. ADR 0054.</remarks>
+internal sealed class OrderReach(NodeFacts node, IOrderDesk orders, IKeyDesk keys)
+{
+    /// <summary>Asked before the order is taken, which may itself shut this node or the voters out.</summary>
+    /// <param name="kind">What is ordered.</param>
+    /// <param name="cancellationToken">Ends the waiting.</param>
+    /// <returns>Why the flock may not hear of it now, and what to do; empty where nothing is known to be in the way.</returns>
+    /// <exception cref="RpcException">Only an operator can end what keeps this node out, so the order is not to be taken.</exception>
+    /// <exception cref="InvalidOperationException">The node stops or is too busy; the message says which.</exception>
+    public async Task<string> JudgeAsync(OrderKind kind, CancellationToken cancellationToken)
+    {
+        var standing = await orders.LookAsync(cancellationToken);
+        var held = await keys.ReadAsync(cancellationToken);
+        if ((standing.Aside ?? held.Refused) is { } why)
+            throw Refusal(why);
+        if (Doctor.OfShutOut(held, node) is { } shutOut)
+        {
+            // An operator who has revoked every node has no other to undo it on.
+            return kind == OrderKind.Approve
+                ? "This node was shut out, and the members take no order from it: if any is left, give the command there too."
+                : throw Refusal($"{shutOut.What} {shutOut.Remedy}");
+        }
+        if (standing.Evicted is not null)
+            return "The flock does not have this order yet: it has evicted this node, and hears of it when that is back. To have it hold at once, give the command on a member too.";
+        // These are for a flock that has lost its majority.
+        if (kind is OrderKind.AcceptLoss or OrderKind.Refound || standing.Election is not { UnledSince: not null } election || !(election.LacksMajority || election.Voters.IsEmpty))
+            return "";
+        return "Only a part of the flock may have this order: this node sees no majority of the voters. Where the others still run, it does not hold until the network is mended; "
+            + "give the command on one of them too. See 'crux doctor'.";
+    }
+
+    private static RpcException Refusal(string why) => RpcFault.WrongPlace($"The order is not taken, since the flock would not hear of it: give the command on a member. {why}");
+}
