@@ -49,7 +49,10 @@ internal sealed partial class FlockReporter : IDisposable
                 break;
             case LeaderChanged changed:
                 _leaderChanges.Add(1);
-                LogLeaderChanged(changed.Is, changed.Was, changed.Term);
+                if (changed.Is is { } leader)
+                    LogLeaderChanged(leader, changed.Term);
+                else
+                    LogLeaderLost(changed.Was);
                 break;
             case ViewSettled settled:
                 LogViewSettled(settled.Members, settled.After);
@@ -108,8 +111,11 @@ internal sealed partial class FlockReporter : IDisposable
     [LoggerMessage(EventId = 1106, Level = LogLevel.Information, Message = "{Name} ({Node}) is now {Status}, incarnation {Incarnation}, at {Address}.")]
     private partial void LogMemberChanged(string name, NodeId node, MemberStatus status, uint incarnation, NetAddress address);
 
-    [LoggerMessage(EventId = 1107, Level = LogLevel.Information, Message = "The leader is now {Leader}, was {Former}, in term {Term}.")]
-    private partial void LogLeaderChanged(NodeId? leader, NodeId? former, ulong term);
+    [LoggerMessage(EventId = 1107, Level = LogLevel.Information, Message = "The leader is now {Leader}, in term {Term}.")]
+    private partial void LogLeaderChanged(NodeId leader, ulong term);
+
+    [LoggerMessage(EventId = 1115, Level = LogLevel.Information, Message = "There is no leader now; it was {Former}.")]
+    private partial void LogLeaderLost(NodeId? former);
 
     [LoggerMessage(EventId = 1108, Level = LogLevel.Information, Message = "The view settled with {Members} members after {After}.")]
     private partial void LogViewSettled(int members, TimeSpan after);
