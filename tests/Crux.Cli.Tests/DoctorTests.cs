@@ -94,6 +94,32 @@ public sealed class DoctorTests
     }
 
     [Fact]
+    public async Task A_node_that_has_lost_all_others_is_sent_to_its_cable_and_not_to_its_flock_file()
+    {
+        await using var node = await StaticNode.StartAsync(it =>
+        {
+            it.View.Start(view => view with { Members = view.Members[..2], Leader = view.Self });
+            it.Desk.Standing = FlockStanding.None with { Ranges = StaticDesk.Crowded.Ranges };
+        });
+        await LoseNode2Async(node);
+        var finding = Assert.Single((await node.RunAsync("doctor", "--json")).Json.GetProperty("findings").EnumerateArray());
+        Assert.Equal("alone", finding.GetProperty("code").GetString());
+        Assert.Contains("cable", finding.GetProperty("remedy").GetString(), StringComparison.Ordinal);
+        Assert.Contains("or it is cut off from them. See 'crux doctor node2'.", (await node.RunAsync("status")).Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData]
+    [InlineData("newcomer")]
+    public async Task A_member_tells_who_waits_to_be_let_in(params string[] asked)
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Keys.Now = new KeyReport { Pending = [new PendingNode(StaticNode.Id(66), "newcomer", StaticNode.At(66), default, default)] });
+        var finding = (await node.RunAsync(["doctor", .. asked, "--json"])).Json.GetProperty("findings")[0];
+        Assert.Equal("approval-pending", finding.GetProperty("code").GetString());
+        Assert.Contains("10.0.0.66", finding.GetProperty("what").GetString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_copy_with_an_identity_of_its_own_is_cured_and_so_is_a_flock_that_was_absorbed()
     {
         await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = StaticDesk.Crowded with
@@ -134,12 +160,12 @@ public sealed class DoctorTests
     }
 
     [Fact]
-    public async Task A_node_that_is_kept_out_is_told_why_and_not_to_give_up_voters()
+    public async Task A_node_that_is_kept_out_is_told_why_and_neither_to_wait_nor_to_give_up_voters()
     {
         await using var node = await StaticNode.StartAsync(it =>
         {
             it.Keys.Now = new KeyReport { Refused = "The operator has shut this node out. Run 'crux node approve X' on a member." };
-            it.Desk.Standing = StaticDesk.Unled(here: 0, gone: 0) with { Ranges = StaticDesk.Crowded.Ranges };
+            it.Desk.Standing = StaticDesk.Unled(here: 0, gone: 0) with { Ranges = StaticDesk.Crowded.Ranges, Evicted = new SelfEvicted(TimeSpan.FromSeconds(3)).Text };
         });
         var finding = Assert.Single((await node.RunAsync("doctor", "--json")).Json.GetProperty("findings").EnumerateArray());
         Assert.Equal("approval-pending", finding.GetProperty("code").GetString());

@@ -62,6 +62,18 @@ public sealed class LeaderTests
         Assert.Equal(ExitCode.No, run.Code);
     }
 
+    [Fact]
+    public async Task Where_most_voters_are_gone_it_names_them_and_not_the_steward()
+    {
+        await using var node = await StaticNode.StartAsync(it =>
+        {
+            it.View.Start(view => view with { Grade = LeaderGrade.Provisional });
+            (it.Desk.Standing, it.Registry.Steward) = (StaticDesk.Unled(here: 1, gone: 2), StewardState.Absent);
+        });
+        var warning = Assert.Single((await node.RunAsync("leader", "--json")).Json.GetProperty("warnings").EnumerateArray());
+        Assert.StartsWith("No fenced leader: 2 of 3 voters are gone (node2 at", warning.GetString(), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(StewardState.Absent, "crux members")]
     [InlineData(StewardState.Rebuilding, "crux watch")]

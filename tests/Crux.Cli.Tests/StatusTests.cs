@@ -1,4 +1,6 @@
+using System.Text.Json;
 using Crux.Protos;
+using Crux.Services.Operator;
 using Microsoft.Extensions.Logging;
 
 namespace Crux.Cli.Tests;
@@ -101,6 +103,19 @@ public sealed class StatusTests
         var warnings = (await node.RunAsync("status", "--json")).Json.GetProperty("warnings").EnumerateArray().Select(it => it.GetString()!).ToList();
         Assert.Equal(9, warnings.Count);
         Assert.All(warnings, warning => Assert.Matches(@"See '(crux|fulcrum) [a-z ]+'\.$", warning));
+    }
+
+    [Fact]
+    public async Task A_copy_that_was_put_aside_is_told_that_and_not_all_that_follows_from_it()
+    {
+        await using var node = await StaticNode.StartAsync(it =>
+        {
+            it.View.Start(view => view with { Members = StaticNode.Alone, Leader = StaticNode.Id(1), IsSettled = false });
+            (it.Desk.Standing, it.Registry.Steward) = (FlockStanding.None with { Aside = "It is put aside." }, StewardState.Absent);
+        });
+        var run = await node.RunAsync("status", "--json");
+        Assert.Equal("It is put aside.", Assert.Single(run.Json.GetProperty("warnings").EnumerateArray()).GetString());
+        Assert.Equal((ExitCode.No, true, JsonValueKind.Null), (run.Code, run.Json.GetProperty("outside").GetBoolean(), run.Json.GetProperty("leader").ValueKind));
     }
 
     [Fact]

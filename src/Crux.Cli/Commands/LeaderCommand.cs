@@ -45,8 +45,10 @@ internal static class LeaderCommand
                     terminal.Out.WriteLine($"The voters are {string.Join(", ", status.Voters)}.");
                 terminal.Out.WriteLine($"Its steward is {Words.Painted(status.Steward).For(terminal)}.");
             });
-        if (!leads && status.Outside)
+        if (status.Outside)
             run.Warn("Ask a member, or see 'crux status' for what keeps this node out.");
+        else if (status.Unelected.Length > 0)
+            run.Warn(status.Unelected);
         else if (!leads)
             run.Warn(status.Settled ? "Nodes agree on a leader by themselves; see 'crux watch' until one is there." : "The view has not settled yet. See 'crux members'.");
         else if (status.Steward == StewardState.Absent)

@@ -31,7 +31,7 @@ internal static class StatusCommand
         run.Answer(() => ToJson(status), terminal => Write(status, terminal));
         foreach (var warning in status.Warnings)
             run.Warn(warning);
-        return status.Booted && !status.LeaderId.IsEmpty && !status.Outside ? ExitCode.Ok : ExitCode.No;
+        return status.Booted && !status.LeaderId.IsEmpty ? ExitCode.Ok : ExitCode.No;
     }
 
     private static void Write(GetStatusReply status, Terminal terminal)

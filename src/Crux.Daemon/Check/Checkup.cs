@@ -40,7 +40,7 @@ internal static class Checkup
         try
         {
             var file = FlockFile.Read(options.FlockFile);
-            return Finding.Ok("flock file", $"{options.FlockFile}, fingerprint {file.Fingerprint}: it is the same on all nodes of the flock.");
+            return Finding.Ok("flock file", $"{options.FlockFile}, fingerprint {file.Fingerprint}: it is the same on all nodes of a flock whose secret was never replaced.");
         }
         catch (FlockFileException problem)
         {

@@ -10,8 +10,12 @@ internal static class Doctor
     /// <summary>Signs older than this are of another day.</summary>
     public static readonly TimeSpan Recent = TimeSpan.FromMinutes(2);
 
+    private const string CompareFiles = "Compare the fingerprint of the flock file there with the one here: 'fulcrum check' prints it. After a 'crux secret replace' only the file made then is right, "
+        + "though members keep the old one. Copy the right file, mode 0600, and restart fulcrum there.";
+
     /// <summary>What the local node's own state tells.</summary>
-    public static IEnumerable<Finding> OfSelf(GroupSnapshot view, FlockStanding standing, KeyReport keys, NodeFacts node, long datagramsReceived)
+    /// <param name="lastToLeave">The last member to leave the view that is not back; null where none is known.</param>
+    public static IEnumerable<Finding> OfSelf(GroupSnapshot view, FlockStanding standing, KeyReport keys, NodeFacts node, Member? lastToLeave, long datagramsReceived)
     {
         if (keys.Refused is { } refused)
             yield return new("approval-pending", true, refused, $"On a member: 'crux node list', then 'crux node approve {node.Id}' with the operator's key.");
@@ -22,7 +26,8 @@ internal static class Doctor
             yield return new("put-aside", true, aside, "Here: 'systemctl stop fulcrum', 'crux node new-identity', 'systemctl start fulcrum'.");
             yield break;
         }
-        if (standing.Evicted is { } evicted)
+        // Who is refused is evicted for that, and no waiting helps it.
+        if (standing.Evicted is { } evicted && keys.Refused is null && OfShutOut(keys, node) is null)
         {
             yield return new("evicted", true, evicted,
                 "Wait that long: the more often it was evicted of late, the longer, and a restart begins a long wait anew. "
@@ -34,6 +39,11 @@ internal static class Doctor
         var isKeptOut = WhyOutside(standing, keys, node) is not null;
         if (!isKeptOut && VoterShortage.Of(standing) is { } shortage)
             yield return shortage;
+        if (keys.Pending is [var first, .. var others])
+        {
+            yield return new("approval-pending", true, $"{first.Name} at {first.Address}{(others.IsEmpty ? " has" : $" and {others.Length} more have")} asked to be let in.",
+                "'crux node list', then 'crux node approve NODE --operator-key FILE', or 'crux node deny'.");
+        }
         foreach (var clone in standing.ClonesIn(view))
             yield return new("cloned-identity", true, clone.Text, "On the copy: 'systemctl stop fulcrum', 'crux node new-identity', 'systemctl start fulcrum'.");
         foreach (var foreigner in standing.ForeignersIn(view))
@@ -42,7 +52,7 @@ internal static class Doctor
         {
             yield return new("wrong-secret", true,
                 $"{Addresses(unread.Count)} sent datagrams that this node can't read and that name no flock of its secret, the last one {unread[0].From}.",
-                "Compare the fingerprint of the flock file there with the one here: 'fulcrum check' prints it. Copy the right file, mode 0600, and restart fulcrum there.");
+                CompareFiles);
         }
         if (standing.Unread.FirstOrDefault(source => IsRecent(source, standing) && source.Why == RejectReason.Version) is { Count: > 0 } other)
             yield return new("other-version", true, $"{other.From} speaks another version of the protocol, or another protocol.", "Compare 'fulcrum --version' on both machines.");
@@ -55,6 +65,12 @@ internal static class Doctor
             yield return new("members", false, $"{view.Members.Length} members are in the view.", "");
             yield break;
         }
+        if (lastToLeave is not null)
+        {
+            yield return new("alone", true, $"This node is alone, and was not before: the last to leave its view was {lastToLeave.Name} at {lastToLeave.Address}.",
+                $"Unless the others were stopped, this machine is cut off: look at its cable, its switch port and its firewall. 'crux doctor {lastToLeave.Name}' asks there.");
+            yield break;
+        }
         yield return new("alone", true,
             $"This node is alone. It looks at port {standing.Port} in {Places(standing)}, and received {datagramsReceived.ToString(CultureInfo.InvariantCulture)} datagrams.",
             datagramsReceived == 0
@@ -64,7 +80,8 @@ internal static class Doctor
 
     /// <summary>Why the flock takes nothing from this node, and what to do; null where it is a member.</summary>
     public static string? WhyOutside(FlockStanding standing, KeyReport keys, NodeFacts node) =>
-        keys.Refused
+        standing.Aside
+        ?? keys.Refused
         ?? (OfShutOut(keys, node) is { } shutOut ? $"{shutOut.What} {shutOut.Remedy}" : null)
         ?? (standing.Evicted is { } evicted ? $"{evicted} See 'crux doctor'." : null);
 
@@ -137,7 +154,7 @@ internal static class Doctor
         {
             return new("wrong-secret", true,
                 $"A flock node is at {address} and has another secret: {unread.Count} of its datagrams could not be read here, and it reads none of ours.",
-                "Compare the fingerprint of the flock file there with the one here: 'fulcrum check' prints it. Copy the right file, mode 0600, and restart fulcrum there.");
+                CompareFiles);
         }
         if (standing.Unread.FirstOrDefault(source => source.From.WithPort(0) == host && IsRecent(source, standing)) is { Count: > 0 } otherPort)
             return new("wrong-port", true, $"A node at that address speaks from port {otherPort.From.Port}, not {address.Port}.", $"Give both the same --port: this node uses {node.Address.Port}.");

@@ -28,7 +28,9 @@ internal sealed class OperatorService(
     {
         var standing = await LookAsync(context);
         var held = await KeysAsync(context);
-        var view = group.Current;
+        var outside = Doctor.WhyOutside(standing, held, node);
+        // From outside the flock's leader is not seen: whom this node follows is a memory, or itself.
+        var view = outside is null ? group.Current : group.Current with { Leader = null, Grade = LeaderGrade.None };
         var steps = boot.Steps;
         var leader = view.Leader is { } id ? view.Find(id) : null;
         var unreachable = view.Members.Where(member => member.Status == MemberStatus.Unreachable).Select(member => member.Name).ToList();
@@ -52,7 +54,7 @@ internal sealed class OperatorService(
             LeaderId = view.Leader is { } leaderId ? ByteString.CopyFrom(leaderId.ToArray()) : ByteString.Empty,
             LeaderName = leader?.Name ?? view.Leader?.Brief ?? "",
             Token = new Token { Lineage = view.Token.Lineage, Term = view.Token.Term, Sequence = view.Token.Sequence },
-            LeaderFor = Duration.FromTimeSpan(chronicle.LeaderFor),
+            LeaderFor = Duration.FromTimeSpan(view.Leader is null ? TimeSpan.Zero : chronicle.LeaderFor),
             Steward = registry.Steward,
             LocalServices = (uint)registry.LocalServices,
             KnownServices = (uint)registry.KnownServices,
@@ -61,15 +63,14 @@ internal sealed class OperatorService(
             KeyGeneration = held.Generation,
             KeyEpoch = (ulong)held.Epoch,
             KeyAge = Duration.FromTimeSpan(held.Age),
+            Outside = outside is not null,
+            Unelected = outside is null && VoterShortage.Of(standing) is { } shortage ? $"{shortage.What} {shortage.Remedy}" : "",
         };
         StandingShape.Fill(reply, standing, view, address => Doctor.WhoWasShutOut(address, view, held, chronicle.LastHeardOf));
-        var outside = Doctor.WhyOutside(standing, held, node);
-        reply.Outside = outside is not null;
-        // First, because most of the others follow from it.
-        if (outside is not null)
-            reply.Warnings.Add(outside);
-        reply.Warnings.Add(OperatorWarnings.Of(reply, view, node.Name, steps, unreachable, logLevels.List().Count));
-        reply.Warnings.Add(StandingShape.Warnings(standing, view, isKeptOut: reply.Outside));
+        // Who is outside lacks leader, steward and members for that reason, and is told of it alone.
+        reply.Warnings.Add(outside is null ? OperatorWarnings.OfFlock(reply, view, node.Name, steps, unreachable, LastToLeave(view)) : [outside]);
+        reply.Warnings.Add(OperatorWarnings.OfNode(reply, steps, logLevels.List().Count));
+        reply.Warnings.Add(StandingShape.Warnings(standing, view));
         return reply;
     }
 
@@ -220,8 +221,8 @@ internal sealed class OperatorService(
         NetAddress address = default;
         if (request.Address.Length > 0)
         {
-            if ((view.Members.FirstOrDefault(IsNamed) ?? chronicle.Missing(view, IsNamed)) is { } named)
-                address = named.Address;
+            if (await FindByNameAsync(request.Address, view, context) is { } named)
+                address = named;
             else if (!NetAddress.TryParse(request.Address, out address))
                 throw Invalid($"'{request.Address}' is no address, nor a name that this node remembers: write 10.0.0.2 or 10.0.0.2:{node.Address.Port}.");
             if (address.IsV4 != node.Address.IsV4)
@@ -237,11 +238,16 @@ internal sealed class OperatorService(
         if (probe is not null)
             reply.Findings.Add(StandingShape.Of(Doctor.OfAddress(address, probe, view, standing, held, node, chronicle.LastHeardOf, chronicle.Missing(view, gone => gone.Address == address), received)));
         else
-            reply.Findings.Add(Doctor.OfSelf(view, standing, held, node, received).Select(StandingShape.Of));
+            reply.Findings.Add(Doctor.OfSelf(view, standing, held, node, LastToLeave(view), received).Select(StandingShape.Of));
         return reply;
-
-        bool IsNamed(Member member) => member.Name == request.Address;
     }
+
+    // Who only asks to be let in comes last: it may call itself anything.
+    private async Task<NetAddress?> FindByNameAsync(string name, GroupSnapshot view, ServerCallContext context) =>
+        (view.Members.FirstOrDefault(member => member.Name == name) ?? chronicle.Missing(view, member => member.Name == name))?.Address
+        ?? (await KeysAsync(context)).Pending.FirstOrDefault(asker => asker.Name == name)?.Address;
+
+    private Member? LastToLeave(GroupSnapshot view) => view.Members.Length == 1 ? chronicle.Missing(view, _ => true) : null;
 
     // A status that lacks a detail is worth more at 3 a.m. than none.
     private async Task<FlockStanding> LookAsync(ServerCallContext context)

@@ -57,15 +57,8 @@ internal static class StandingShape
         }));
     }
 
-    /// <param name="standing">What the node knows.</param>
-    /// <param name="view">Whom it sees.</param>
-    /// <param name="isKeptOut">Whether the flock does not let it in: then it sees nobody vote, and that says nothing of the voters.</param>
-    public static IEnumerable<string> Warnings(FlockStanding standing, GroupSnapshot view, bool isKeptOut)
+    public static IEnumerable<string> Warnings(FlockStanding standing, GroupSnapshot view)
     {
-        if (standing.Aside is { } aside)
-            yield return aside;
-        if (!isKeptOut && VoterShortage.Of(standing) is { } shortage)
-            yield return $"{shortage.What} {shortage.Remedy}";
         foreach (var clone in standing.ClonesIn(view))
             yield return $"{clone.Text} See 'crux doctor'.";
         foreach (var problem in standing.NotWritten)
