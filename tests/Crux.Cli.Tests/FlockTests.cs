@@ -125,6 +125,7 @@ public sealed class FlockTests
         await using var node = await StaticNode.StartAsync();
         var self = node.View.Current.Self;
         node.Desk.Standing = Bereft(self);
+        node.Keys.Now = new() { Refused = "So says one that does not know this member." };
         node.Desk.Plan = RefoundTerms.Of(0x5ea1, 1 << 25, [(self, NetAddress.V4(0x0a000001, 23123))]);
         var key = node.WriteKey();
         var shown = await node.RunAsync("flock", "refound", "--operator-key", key);

@@ -17,7 +17,9 @@ internal sealed class OrderReach(NodeFacts node, IOrderDesk orders, IKeyDesk key
     {
         var standing = await orders.LookAsync(cancellationToken);
         var held = await keys.ReadAsync(cancellationToken);
-        if ((standing.Aside ?? held.Refused) is { } why)
+        var isForLostMajority = kind is OrderKind.AcceptLoss or OrderKind.Refound;
+        // Without a majority a restarted member gets no keys, and who has none believes whoever refuses it: that must not bar the way out.
+        if ((standing.Aside ?? (isForLostMajority ? null : held.Refused)) is { } why)
             throw Refusal(why);
         if (Doctor.OfShutOut(held, node) is { } shutOut)
         {
@@ -28,8 +30,7 @@ internal sealed class OrderReach(NodeFacts node, IOrderDesk orders, IKeyDesk key
         }
         if (standing.Evicted is not null)
             return "The flock does not have this order yet: it has evicted this node, and hears of it when that is back. To have it hold at once, give the command on a member too.";
-        // These are for a flock that has lost its majority.
-        if (kind is OrderKind.AcceptLoss or OrderKind.Refound || standing.Election is not { UnledSince: not null } election || !(election.LacksMajority || election.Voters.IsEmpty))
+        if (isForLostMajority || standing.Election is not { UnledSince: not null } election || !(election.LacksMajority || election.Voters.IsEmpty))
             return "";
         return "Only a part of the flock may have this order: this node sees no majority of the voters. Where the others still run, it does not hold until the network is mended; "
             + "give the command on one of them too. See 'crux doctor'.";
