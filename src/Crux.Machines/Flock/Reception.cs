@@ -104,6 +104,9 @@ internal sealed class Reception(
 
     private bool IsOfBefore(FrameHeader header) => header.IsTransient && state.Gate.Ring.Active is { } active && header.Generation != active.Id.Tag;
 
+    // Not with the keys of before, which may have been replaced to leave it out; nor with the flock file alone, where that does not suffice to be let in.
+    private bool ShowsMembership(FrameHeader header) => header.IsTransient ? !IsOfBefore(header) : keys.FlockFileWillDo;
+
     // With keys of the flock that this one is sealed as: companions from before that know no more of it than this node does.
     private bool SpeaksAsOurs(FrameHeader header) => header.IsTransient && state.Gate.Ring.Find(header.Generation) is { } spoken && state.MayFollow(spoken.Id.Lineage);
 
@@ -199,10 +202,10 @@ internal sealed class Reception(
     }
 
     // Whoever asks may be new: it speaks with the flock's key, to this boot, and says which life of its slot it is in. That is
-    // worth what any member's word is worth; but not with the keys of before, which may have been replaced to leave it out.
+    // worth what any member's word is worth.
     private void TakeAsker(NetAddress from, FrameHeader header, WireReader reader)
     {
-        if ((state.View.TryGet(from, out var held) && held.Salt == header.Salt) || IsOfBefore(header))
+        if ((state.View.TryGet(from, out var held) && held.Salt == header.Salt) || !ShowsMembership(header))
             return;
         var (incarnation, status) = RecordCodec.ReadLife(ref reader);
         if (!reader.Failed && status == RecordStatus.Alive)
@@ -213,7 +216,7 @@ internal sealed class Reception(
     // begins with its first life. It is not passed on: others tell of it already.
     private void TakeFellow(NetAddress from, FrameHeader header)
     {
-        if (!state.View.TryGet(from, out _) && !IsOfBefore(header))
+        if (!state.View.TryGet(from, out _) && ShowsMembership(header))
             census.Learn(new MemberRecord(from, MemberRecord.FirstLife, RecordStatus.Alive, header.Salt), from, hops: 0);
     }
 

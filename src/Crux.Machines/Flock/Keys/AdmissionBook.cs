@@ -38,6 +38,9 @@ internal sealed class AdmissionBook
     /// <summary>The sequence of the order that said so.</summary>
     public ulong ModeSequence { get; private set; }
 
+    /// <summary>Whether it does not matter who somebody is that has the flock file: admission is open, and nothing was ever said of a node.</summary>
+    public bool IsOpenToAll => !NeedsApproval && _verdicts.Count == 0;
+
     /// <summary>
     /// Whether the operator named the members when it began to approve nodes. Then nobody is one for having been there, or for having the flock's keys, which may be stolen.
     /// </summary>
@@ -71,6 +74,9 @@ internal sealed class AdmissionBook
     public AdmissionVerdict? Find(NodeId id) => _verdicts.TryGetValue(id, out var verdict) ? verdict : null;
 
     public bool IsRevoked(NodeId id) => _verdicts.TryGetValue(id, out var verdict) && !verdict.MayJoin;
+
+    /// <summary>Whether the node that keeps this book knows who was a member when approval began: they are named, or it was one of them.</summary>
+    public bool AreMembersKnownTo(NodeId self) => KnowsMembers || (_verdicts.TryGetValue(self, out var verdict) && IsGuess(verdict));
 
     /// <summary>Whether a node has to be approved, and is not.</summary>
     public bool Waits(NodeId id) => NeedsApproval && MayJoin(id) is null;

@@ -38,6 +38,7 @@ internal sealed class KeyDesk
     private readonly Foundry _foundry;
     private readonly NoticeChoice _choice;
     private readonly OutdatedKeys _outdated;
+    private readonly Doorway _doorway;
     private readonly TokenBucket _reminders = new(ReminderBurst, RemindersPerSecond);
     private readonly TokenBucket _unreadable = new(UnreadableBurst, UnreadablePerSecond);
     private (Id128 Active, Id128 Next) _onDisk;
@@ -58,6 +59,7 @@ internal sealed class KeyDesk
             Notice = KeyMemory.Read(state.Now, kept.Span, Ring, state.Admission, out fileTag);
         (Ring.Lineage, _bookOnDisk) = (Notice?.Lineage ?? 0, state.Admission.Version);
         orders.Recall();
+        _doorway = new Doorway(state, hadKeys: Notice is not null);
         _keptNumber = Notice?.Newest ?? 0;
         // Who was given another flock file since is to go by that: the secret was replaced again while it was off. What was on its way then is in
         // use by now, and whoever has not begun to use it opens what it brings all the same.
@@ -70,6 +72,9 @@ internal sealed class KeyDesk
 
     /// <summary>Why this node gets no keys; null where nobody refuses it.</summary>
     public string? Refused { get; private set; }
+
+    /// <inheritdoc cref="Doorway.FlockFileWillDo"/>
+    public bool FlockFileWillDo => _doorway.FlockFileWillDo;
 
     /// <summary>When something is due that no message brings about.</summary>
     public Instant Due
@@ -98,7 +103,8 @@ internal sealed class KeyDesk
         Missing = [.. Counted.Missing],
         NeedsApproval = _state.Admission.NeedsApproval,
         KnowsMembers = _state.Admission.KnowsMembers,
-        Pending = [.. _state.Admission.Pending],
+        // Who came after approval began refuses old members that it does not know, and learns from others that they are members.
+        Pending = [.. _state.Admission.Pending.Where(asker => !_state.View.IsLive(asker.Address))],
         ShutOut = [.. _state.Admission.ShutOut.Take(KeyReport.MaxShutOut)],
         Refused = Refused,
     };
@@ -158,21 +164,8 @@ internal sealed class KeyDesk
             _proofs.Send(notice);
     }
 
-    /// <summary>Whether a node that has proved who it is may come into the view; one that may not is told why.</summary>
-    public bool Admits(Membership.NodeBlob newcomer)
-    {
-        // Others may know more of it. Whoever speaks with the flock's keys was let in by one of them: they are those to ask.
-        // Not for ever: where those have other keys by now, it can't read them, and nobody but who is refused could tell it. It grants nothing either way.
-        if (Ring.Active is not null && _state.Now - Ring.ActiveSince < TimeToLearn && !_state.Admission.IsCurrent && !_state.Gate.HasKeys(newcomer.Salt))
-            return false;
-        var verdict = _state.Admission.Judge(_state.Now, newcomer.Id, newcomer.Name, newcomer.Address);
-        // Who came after approval began knows of no member. Alone, without a leader, it needs one to tell it more than it fears a stranger, who gets nothing of it.
-        if (verdict == Admittance.Pending && _state.Fence is null && _state.View.ReachableCount == 1)
-            return true;
-        if (verdict != Admittance.Admitted)
-            _courier.Refuse(newcomer.Address, newcomer.Salt, verdict);
-        return verdict == Admittance.Admitted;
-    }
+    /// <inheritdoc cref="Doorway.Admits"/>
+    public bool Admits(Membership.NodeBlob newcomer) => _doorway.Admits(newcomer, _courier);
 
     /// <summary>Somebody speaks in the join tier as if there were no keys: it is shown that there are.</summary>
     public void Remind(NetAddress address, ulong salt)

@@ -192,7 +192,7 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
     private bool Knows(MemberRecord record, NetAddress from)
     {
         // Once members hold keys of their own, whoever is not in the view has to be let in by its key.
-        if (state.Gate.Ring.Active is null)
+        if (state.Gate.Ring.Active is null && Keys?.FlockFileWillDo != false)
             census.Learn(record, from, hops: 0);
         return state.View.TryGet(from, out var known) && known == record;
     }

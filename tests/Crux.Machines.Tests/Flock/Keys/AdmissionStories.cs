@@ -129,21 +129,27 @@ public sealed class AdmissionStories
         Assert.True(flock.RunUntil(() => newcomer.Machine.Keys is { Generation: 1, NeedsApproval: true }, Patience), Describe(flock));
     }
 
-    private static TestFlock Approving(int count, ulong seed, double loss)
+    internal static TestFlock Approving(int count, ulong seed, double loss)
+    {
+        var flock = Sealed(count, seed, loss);
+        Assert.Null(flock.Place(flock.Nodes[0], flock.Order(flock.Nodes[0], OrderKind.Admission, [1])));
+        flock.Run(TimeSpan.FromSeconds(5));
+        return flock;
+    }
+
+    internal static TestFlock Sealed(int count, ulong seed, double loss)
     {
         var flock = new TestFlock(seed) { Loss = loss };
         flock.Start(Enumerable.Range(1, count));
         Assert.True(flock.RunUntil(() => flock.IsAtOne() && flock.Nodes.All(node => node.Machine.Keys.Generation == 1), Patience), Describe(flock));
         Assert.Null(flock.Seal(flock.Nodes[0], (uint)count));
         Assert.True(flock.RunUntil(() => flock.Nodes.All(node => node.Machine.Sealing.Uuid != 0), Patience), Describe(flock));
-        Assert.Null(flock.Place(flock.Nodes[0], flock.Order(flock.Nodes[0], OrderKind.Admission, [1])));
-        flock.Run(TimeSpan.FromSeconds(5));
         return flock;
     }
 
-    private static void Approve(TestFlock flock, NodeId id) => Assert.Null(flock.Place(flock.Nodes[0], flock.Order(flock.Nodes[0], OrderKind.Approve, OrderNodes.Write([id]))));
+    internal static void Approve(TestFlock flock, NodeId id) => Assert.Null(flock.Place(flock.Nodes[0], flock.Order(flock.Nodes[0], OrderKind.Approve, OrderNodes.Write([id]))));
 
     private static NodeId IdOf(TestFlock flock, ulong identity) => NodeId.FromPublicKey(flock.Signers.For(identity).PublicKey.Span);
 
-    private static string Describe(TestFlock flock) => DiscoveryStories.Describe(flock) + string.Concat(flock.Living.Select(node => $"\n{node.Self.Name} {node.Machine.Keys}"));
+    internal static string Describe(TestFlock flock) => DiscoveryStories.Describe(flock) + string.Concat(flock.Living.Select(node => $"\n{node.Self.Name} {node.Machine.Keys}"));
 }
