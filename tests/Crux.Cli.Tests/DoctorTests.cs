@@ -51,6 +51,22 @@ public sealed class DoctorTests
         Assert.Equal(code, (await node.RunAsync("doctor", asked, "--json")).Json.GetProperty("findings")[0].GetProperty("code").GetString());
     }
 
+    [Theory]
+    [InlineData("", ProbeOutcome.Silence, "unreachable")]
+    [InlineData("node2", ProbeOutcome.Silence, "unreachable")]
+    [InlineData("node2", ProbeOutcome.Answer, "unreachable")]
+    [InlineData("node2", ProbeOutcome.Refused, "not-running")]
+    public async Task An_unreachable_member_is_trouble_and_no_partition_where_its_machine_answers(string asked, ProbeOutcome outcome, string code)
+    {
+        await using var node = await StaticNode.StartAsync(it =>
+        {
+            it.View.Start(view => view with { Members = view.Members.SetItem(1, view.Members[1] with { Status = MemberStatus.Unreachable }) });
+            (it.Desk.Probe, it.Desk.Standing) = (new ProbeResult(outcome, outcome, null), FlockStanding.None with { Ranges = StaticDesk.Crowded.Ranges });
+        });
+        var run = await node.RunAsync(["doctor", .. asked.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--json"]);
+        Assert.Equal((ExitCode.No, code), (run.Code, Assert.Single(run.Json.GetProperty("findings").EnumerateArray()).GetProperty("code").GetString()));
+    }
+
     [Fact]
     public async Task Who_was_replaced_at_its_address_is_not_said_to_be_well_for_its_successor()
     {

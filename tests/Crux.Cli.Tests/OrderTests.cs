@@ -67,6 +67,24 @@ public sealed class OrderTests
         Assert.Equal(code == ExitCode.No, run.Out.Contains("! Only a part of the flock may have this order", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task The_secret_is_replaced_while_members_are_unreachable_only_where_that_is_meant()
+    {
+        using var folder = new TemporaryFolder();
+        await using var node = await StaticNode.StartAsync(it =>
+        {
+            it.View.Start(view => view with { Members = view.Members.SetItem(2, view.Members[2] with { Status = MemberStatus.Unreachable }) });
+            it.Desk.OnOrder = it.Keys.Rotate;
+        });
+        string[] command = ["secret", "replace", "--out", folder.At("new.flock"), "--operator-key", node.WriteKey()];
+        var asked = await node.RunAsync(command);
+        Assert.Contains("1 member is unreachable", asked.Error, StringComparison.Ordinal);
+        Assert.Equal((ExitCode.No, 0, false), (asked.Code, node.Desk.Orders.Count, File.Exists(folder.At("new.flock"))));
+
+        Assert.Equal(ExitCode.Ok, (await node.RunAsync([.. command, "--yes"])).Code);
+        Assert.Single(node.Desk.Orders);
+    }
+
     [Theory]
     [InlineData(StatusCode.Unavailable)]
     [InlineData(StatusCode.Internal)]

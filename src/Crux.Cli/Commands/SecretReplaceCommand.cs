@@ -14,23 +14,30 @@ internal static class SecretReplaceCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var file = OutOption.File("The new flock file, for new machines");
+        var yes = new Option<bool>("--yes") { Description = "Do it though members are unreachable; each of those needs the new file then" };
         var key = options.OperatorKey;
         var command = new TaughtCommand("replace", "Makes a new flock file and closes the flock to the old one. Members keep working, and keep their old file.")
         {
             Examples = [("crux secret replace --out prod-2.flock --operator-key prod.operator --timeout 1m", "waits until the old one is closed")],
         };
         command.Add(file);
+        command.Add(yes);
         OperatorOrders.NeedKey(command, options);
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync((node, stop) => ReplaceAsync(run, node, Path.GetFullPath(parsed.GetValue(file)!), parsed.GetValue(key)!, stop), token);
+            return run.AskAsync((node, stop) => ReplaceAsync(run, node, Path.GetFullPath(parsed.GetValue(file)!), parsed.GetValue(key)!, parsed.GetValue(yes), stop), token);
         });
         return command;
     }
 
-    private static async Task<int> ReplaceAsync(CommandRun run, NodeConnection node, string path, string keyPath, CancellationToken cancellationToken)
+    private static async Task<int> ReplaceAsync(CommandRun run, NodeConnection node, string path, string keyPath, bool isMeant, CancellationToken cancellationToken)
     {
+        if (!isMeant && (await node.Operator.GetStatusAsync(new GetStatusRequest(), node.Within(cancellationToken))).MembersUnreachable is > 0 and var away)
+        {
+            throw new Failure(ExitCode.No, $"Nothing was done: {away} {(away == 1 ? "member is" : "members are")} unreachable, and would stay outside until given the new file and restarted. "
+                + "See 'crux members'; wait until all are back, or run it again with --yes.");
+        }
         var authority = await node.Operator.GetAuthorityAsync(new GetAuthorityRequest(), node.Within(cancellationToken));
         var before = await node.Operator.GetKeysAsync(new GetKeysRequest(), node.Within(cancellationToken));
         var flock = FlockFile.Create(authority.OperatorKey.Span);

@@ -60,6 +60,12 @@ internal static class Doctor
             yield return new("no-range", true, "This node looks nowhere for others; it only hears those that find it.", "Give fulcrum a --range or a --contact.");
         if (isKeptOut)
             yield break;
+        if (view.Members.Where(member => member.Status == MemberStatus.Unreachable).ToList() is [var silent, .. var more])
+        {
+            yield return new("unreachable", true, $"{silent.Name}{(more.Count == 0 ? " is" : $" and {more.Count} more members are")} unreachable: a partition, or many have stopped at once.",
+                $"'crux members' lists them, and 'crux doctor {silent.Name}' asks there. If they are lost for good: 'crux flock accept-loss'.");
+            yield break;
+        }
         if (view.Members.Length > 1)
         {
             yield return new("members", false, $"{view.Members.Length} members are in the view.", "");
@@ -108,7 +114,9 @@ internal static class Doctor
             return new("self", false, $"{address} is this node itself.", "");
         if (keys.Pending.FirstOrDefault(pending => pending.Address == address) is { } waiting)
             return new("approval-pending", true, $"{address} is {waiting.Name}, which asked to be let in and waits for the operator.", $"'crux node approve {waiting.Id} --operator-key FILE', or 'crux node deny'.");
-        if (view.Members.FirstOrDefault(member => member.Address == address) is { } member)
+        // Where the machine of an unreachable member answers and its flock does not, the network is not to blame.
+        var isMute = probe.Udp != ProbeOutcome.Answer && probe.Tcp is ProbeOutcome.Answer or ProbeOutcome.Refused;
+        if (view.Members.FirstOrDefault(member => member.Address == address && (member.Status == MemberStatus.Alive || !isMute)) is { } member)
         {
             return member.Status == MemberStatus.Alive
                 ? new("member", false, $"{address} is {member.Name}, an alive member.", "")

@@ -33,7 +33,7 @@ internal sealed class OrderReach(NodeFacts node, IOrderDesk orders, IKeyDesk key
         if (isForLostMajority || standing.Election is not { UnledSince: not null } election || !(election.LacksMajority || election.Voters.IsEmpty))
             return "";
         return "Only a part of the flock may have this order: this node sees no majority of the voters. Where the others still run, it does not hold until the network is mended; "
-            + "give the command on one of them too. See 'crux doctor'.";
+            + (kind is OrderKind.Rules or OrderKind.Operators ? "and of what both sides change meanwhile, only the later change stays. " : "give the command on one of them too. ") + "See 'crux doctor'.";
     }
 
     private static RpcException Refusal(string why) => RpcFault.WrongPlace($"The order is not taken, since the flock would not hear of it: give the command on a member. {why}");
