@@ -135,6 +135,15 @@ public sealed class DoctorTests
         Assert.Contains("10.0.0.66", finding.GetProperty("what").GetString(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("node2")]
+    [InlineData("10.0.0.2")]
+    public async Task Who_waits_does_not_draw_a_question_to_itself_by_its_name(string name)
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Keys.Now = new KeyReport { Pending = [new PendingNode(StaticNode.Id(66), name, StaticNode.At(66), default, default)] });
+        Assert.Equal("member", (await node.RunAsync("doctor", name, "--json")).Json.GetProperty("findings")[0].GetProperty("code").GetString());
+    }
+
     [Fact]
     public async Task A_copy_with_an_identity_of_its_own_is_cured_and_so_is_a_flock_that_was_absorbed()
     {

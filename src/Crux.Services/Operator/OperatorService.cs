@@ -242,10 +242,10 @@ internal sealed class OperatorService(
         return reply;
     }
 
-    // Who only asks to be let in comes last: it may call itself anything.
+    // Who only asks to be let in comes last: it may call itself anything, also like an address.
     private async Task<NetAddress?> FindByNameAsync(string name, GroupSnapshot view, ServerCallContext context) =>
         (view.Members.FirstOrDefault(member => member.Name == name) ?? chronicle.Missing(view, member => member.Name == name))?.Address
-        ?? (await KeysAsync(context)).Pending.FirstOrDefault(asker => asker.Name == name)?.Address;
+        ?? (NetAddress.TryParse(name, out _) ? null : (await KeysAsync(context)).Pending.FirstOrDefault(asker => asker.Name == name)?.Address);
 
     private Member? LastToLeave(GroupSnapshot view) => view.Members.Length == 1 ? chronicle.Missing(view, _ => true) : null;
 
