@@ -301,6 +301,7 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
         ImmutableArray<NodeId> voters = [.. _machine.Election.Voters.Select(voter => voter.Id)];
         if (ReferenceEquals(_machine.Snapshot, _published) && voters.AsSpan().SequenceEqual(_snapshots.Current.Voters.AsSpan()))
             return;
+        _reporter.Report(_snapshots.Current, _machine.Snapshot);
         _published = _machine.Snapshot;
         _snapshots.Publish(_published with { Voters = voters, ShutOut = ShutOut() });
     }

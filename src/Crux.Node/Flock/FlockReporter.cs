@@ -47,15 +47,11 @@ internal sealed partial class FlockReporter : IDisposable
                 _viewChanges.Add(1);
                 LogMemberChanged(changed.Is.Name, changed.Is.Id, changed.Is.Status, changed.Is.Incarnation, changed.Is.Address);
                 break;
-            case LeaderChanged changed:
+            case LeaderChanged:
                 _leaderChanges.Add(1);
-                if (changed.Is is { } leader)
-                    LogLeaderChanged(leader, changed.Term);
-                else
-                    LogLeaderLost(changed.Was);
                 break;
             case ViewSettled settled:
-                LogViewSettled(settled.Members, settled.After);
+                LogViewSettled(settled.Members, settled.After.TotalSeconds);
                 break;
             case ViewUnsettled or MemberDoubted:
                 LogDetail(news.Text);
@@ -76,6 +72,19 @@ internal sealed partial class FlockReporter : IDisposable
                 LogAlarm(news.Text);
                 break;
         }
+    }
+
+    /// <summary>Tells who leads. By the snapshots, for no event says that a provisional leader was elected, or that an elected one is so no more.</summary>
+    public void Report(GroupSnapshot before, GroupSnapshot now)
+    {
+        if ((before.Leader, before.Grade) == (now.Leader, now.Grade))
+            return;
+        if (now.Leader is not { } leader)
+            LogLeaderLost(before.Leader);
+        else if (now.Grade == LeaderGrade.Fenced)
+            LogLeaderElected(leader, now.Token.Term);
+        else
+            LogLeaderProvisional(leader);
     }
 
     /// <summary>Tells where this node looks: a contact that was mistyped is found in this line or not at all.</summary>
@@ -111,14 +120,17 @@ internal sealed partial class FlockReporter : IDisposable
     [LoggerMessage(EventId = 1106, Level = LogLevel.Information, Message = "{Name} ({Node}) is now {Status}, incarnation {Incarnation}, at {Address}.")]
     private partial void LogMemberChanged(string name, NodeId node, MemberStatus status, uint incarnation, NetAddress address);
 
-    [LoggerMessage(EventId = 1107, Level = LogLevel.Information, Message = "The leader is now {Leader}, in term {Term}.")]
-    private partial void LogLeaderChanged(NodeId leader, ulong term);
+    [LoggerMessage(EventId = 1107, Level = LogLevel.Information, Message = "The leader is now {Leader}, elected in term {Term}.")]
+    private partial void LogLeaderElected(NodeId leader, ulong term);
+
+    [LoggerMessage(EventId = 1116, Level = LogLevel.Information, Message = "The leader is {Leader}, provisionally: no voters have elected it, and it has no steward.")]
+    private partial void LogLeaderProvisional(NodeId leader);
 
     [LoggerMessage(EventId = 1115, Level = LogLevel.Information, Message = "There is no leader now; it was {Former}.")]
     private partial void LogLeaderLost(NodeId? former);
 
-    [LoggerMessage(EventId = 1108, Level = LogLevel.Information, Message = "The view settled with {Members} members after {After}.")]
-    private partial void LogViewSettled(int members, TimeSpan after);
+    [LoggerMessage(EventId = 1108, Level = LogLevel.Information, Message = "The view settled with {Members} members, {Seconds:0.0} s after this node's start.")]
+    private partial void LogViewSettled(int members, double seconds);
 
     [LoggerMessage(EventId = 1109, Level = LogLevel.Debug, Message = "{Detail}")]
     private partial void LogDetail(string detail);

@@ -124,8 +124,12 @@ internal sealed class GroupChronicle(IGroupView group, OperatorEvents events, Ti
         }
         foreach (var member in before.Members.Where(member => now.Find(member.Id) is null))
             events.Publish("member", $"{member.Name} ({member.Address}) left the view.");
-        if (before.Leader != now.Leader)
-            events.Publish("leader", now.Leader is { } leader ? $"{NameOf(now, leader)} leads {now.Group}, term {now.Token.Term}." : $"{now.Group} has no leader.");
+        if ((before.Leader, before.Grade) != (now.Leader, now.Grade))
+        {
+            events.Publish("leader", now.Leader is not { } leader ? $"{now.Group} has no leader."
+                : now.Grade == LeaderGrade.Fenced ? $"{NameOf(now, leader)} leads {now.Group}, term {now.Token.Term}."
+                : $"{NameOf(now, leader)} leads {now.Group} provisionally: no voters have elected it.");
+        }
         if (!before.IsSettled && now.IsSettled)
             events.Publish("member", $"The view has settled: {now.Members.Length} members.");
     }
