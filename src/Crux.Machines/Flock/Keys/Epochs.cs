@@ -32,8 +32,9 @@ internal sealed class Epochs
     private long _allowance = Slack.Ticks;
     private Instant _allowedAt;
     private Instant _heardAt;
+    private bool _wasKnown;
 
-    /// <summary>Whether the time is known: it was set since this machine started.</summary>
+    /// <summary>Whether the time is known: it was set since this machine started, and not forgotten.</summary>
     public bool IsKnown { get; private set; }
 
     /// <summary>Whether members are to be asked for the time once more: this machine seems to have stood still, its clock with it.</summary>
@@ -60,12 +61,15 @@ internal sealed class Epochs
         (IsDoubted, _heardAt) = (false, now);
         if (IsKnown && elapsed <= Elapsed(now))
             return wasDoubted;
-        _offset = elapsed.Ticks - now.Ticks;
+        _offset = _wasKnown ? Math.Max(_offset, elapsed.Ticks - now.Ticks) : elapsed.Ticks - now.Ticks;
         if (!IsKnown)
             (_allowance, _allowedAt) = (Slack.Ticks, now);
-        IsKnown = true;
+        IsKnown = _wasKnown = true;
         return true;
     }
+
+    /// <summary>Nothing is sealed or opened any more until a member has told the time again.</summary>
+    public void Forget() => (IsKnown, IsDoubted) = (false, false);
 
     /// <summary>Whether frames of this epoch may be opened: this one, in its grace the one before, and later ones within the allowance.</summary>
     public bool Opens(Instant now, long epoch)

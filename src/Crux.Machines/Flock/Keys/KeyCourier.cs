@@ -61,6 +61,9 @@ internal sealed class KeyCourier(FlockState state, Mail mail, KeyOrders orders)
     /// <summary>When the next question may go.</summary>
     public Instant AskDue { get; private set; }
 
+    /// <summary>Whether, while no leader was elected, somebody who may be a member asked for the key that this node seals with, and did not get it; taken back by <see cref="DeadEnd"/>.</summary>
+    public bool HasWithheld { get; set; }
+
     /// <summary>Asks a member for what this node lacks; <paramref name="isPressing"/> where that is the key in use.</summary>
     public void Ask(NetAddress address, ulong salt, bool isPressing)
     {
@@ -119,7 +122,11 @@ internal sealed class KeyCourier(FlockState state, Mail mail, KeyOrders orders)
             state.Admission.Vouch(blob.Id);
         if (reader.Failed || !reader.AtEnd)
             return false;
-        if (!IsDone(blob, notice, held[..count]) && _waiting.Count < MaxWaiting && !_waiting.Exists(asker => asker.Salt == salt))
+        if (IsDone(blob, notice, held[..count]))
+            return true;
+        HasWithheld |= state.Fence is null && state.Gate.Ring.Active is { } active && !held[..count].Contains(active.Id.Tag)
+            && !state.Admission.Waits(blob.Id) && !state.Admission.IsRevoked(blob.Id);
+        if (_waiting.Count < MaxWaiting && !_waiting.Exists(asker => asker.Salt == salt))
             _waiting.Add(blob);
         return true;
     }

@@ -41,6 +41,7 @@ internal sealed class KeyDesk
     private readonly Doorway _doorway;
     private readonly TokenBucket _reminders = new(ReminderBurst, RemindersPerSecond);
     private readonly TokenBucket _unreadable = new(UnreadableBurst, UnreadablePerSecond);
+    private DeadEnd _deadEnd;
     private (Id128 Active, Id128 Next) _onDisk;
     private ulong _bookOnDisk;
     private readonly uint _keptNumber;
@@ -52,7 +53,7 @@ internal sealed class KeyDesk
     {
         (_state, _orders, _foundry, _choice, _outdated) = (state, orders, new Foundry(state, orders), new NoticeChoice(state), new OutdatedKeys(state, orders));
         (_courier, _news, _rotation) = (new KeyCourier(state, mail, orders), new KeyNews(state, mail), new Rotation(number => _foundry.Make(number, Notice), orders.Knows));
-        _proofs = new KeyProofs(state, mail, _rotation);
+        (_proofs, _deadEnd) = (new KeyProofs(state, mail, _rotation), new DeadEnd(state, orders, _courier));
         (orders.Outdates, orders.Answered) = (order => _outdated.Note(order, Notice), () => Notice?.Order ?? 0);
         var fileTag = default(ushort?);
         if (state.Memory.Of(DurableKind.Keys) is { } kept)
@@ -136,6 +137,7 @@ internal sealed class KeyDesk
         if (Notice is { } notice && (Ring.Tick(_state.Now, notice.Active, notice.Next) | (Ring.Prove(_state.Now) && _state.Admission.NeedsApproval)))
             Keep();
         _state.Gate.Retire(_state.Now);
+        _deadEnd.Tick(Notice, isDeaf: _state.Now < _unreadUntil);
         AskForWhatIsMissing();
         _proofs.Tick(Notice, _onDisk.Next);
         var seen = _orders.Version + (_state.Admission.IsCurrent ? 1UL : 0);

@@ -20,6 +20,16 @@ public sealed class EpochsTests
     public void Nothing_opens_while_the_time_is_unknown() => Assert.False(new Epochs().Opens(Start, 1));
 
     [Fact]
+    public void A_time_that_was_forgotten_opens_nothing_and_does_not_come_back_earlier()
+    {
+        var (time, now) = (Known(), Start + (3 * Epochs.Length));
+        time.Forget();
+        Assert.False(time.Opens(now, 4));
+        Assert.True(time.Set(now, TimeSpan.Zero));
+        Assert.Equal(4, time.At(now));
+    }
+
+    [Fact]
     public void Who_hears_of_the_next_epoch_moves_to_its_start()
     {
         var time = Known();

@@ -282,21 +282,27 @@ public sealed class KeyStories
     private static string Describe(TestFlock flock) => DiscoveryStories.Describe(flock) + string.Concat(flock.Living.Select(node =>
         $"\n{node.Self.Name} {node.Machine.Keys} notice {node.Machine.State.Gate.Ring.Count} held"));
 
-    /// <summary>It spoke with keys of which the others had heard that they were replaced, and they in the join tier, which it did not listen to.</summary>
+    /// <summary>
+    /// It spoke with keys of which the others had heard that they were replaced, and they in the join tier, which it did not listen to. In two seeds of five
+    /// a leader is elected in between, for a moment, and it takes the notice from that one.
+    /// </summary>
     [Fact]
     public void Who_stood_still_while_keys_were_replaced_and_those_who_had_the_new_ones_started_anew_understand_each_other()
     {
-        var flock = SealedFlock.Of(3, 1);
-        var leader = SealedFlock.LeaderOf(flock);
-        var still = SealedFlock.MemberOf(flock);
-        var leaver = SealedFlock.MemberOf(flock, still);
-        still.IsFrozen = true;
-        SealedFlock.Place(flock, leader, OrderKind.RotateKeys);
-        Assert.True(flock.RunUntil(() => leader.Machine.Keys is { Generation: 2, Next: 0 }, SealedFlock.Patience), SealedFlock.Describe(flock));
-        flock.Leave(leaver);
-        flock.Run(TimeSpan.FromSeconds(2));
-        SealedFlock.StartAgain(flock, leader);
-        still.IsFrozen = false;
-        Assert.True(flock.RunUntil(() => flock.IsAtOne() && SealedFlock.HaveKeys(flock, 3), SealedFlock.Patience), SealedFlock.Describe(flock));
+        for (var seed = 1UL; seed <= 12; seed++)
+        {
+            var flock = SealedFlock.Of(3, seed);
+            var leader = SealedFlock.LeaderOf(flock);
+            var still = SealedFlock.MemberOf(flock);
+            var third = SealedFlock.MemberOf(flock, still);
+            still.IsFrozen = true;
+            SealedFlock.Place(flock, leader, OrderKind.RotateKeys);
+            Assert.True(flock.RunUntil(() => leader.Machine.Keys is { Generation: 2, Next: 0 }, SealedFlock.Patience), SealedFlock.Describe(flock));
+            third.IsDead = true;
+            flock.Run(TimeSpan.FromSeconds(2));
+            SealedFlock.StartAgain(flock, leader);
+            still.IsFrozen = false;
+            Assert.True(flock.RunUntil(() => flock.IsAtOne() && SealedFlock.HaveKeys(flock, 3), SealedFlock.Patience), $"seed {seed}\n{SealedFlock.Describe(flock)}");
+        }
     }
 }
