@@ -26,7 +26,7 @@ internal sealed class OrderExchange(FlockState state, Mail mail, OrderBook book,
     /// <summary>Orders under way at once; later ones are left to the comparison.</summary>
     public const int MaxUnderWay = 8;
 
-    /// <summary>Time between two comparisons while members came lately, or the last one found a difference.</summary>
+    /// <summary>Time between two comparisons while members or orders came lately.</summary>
     public static readonly TimeSpan EagerPeriod = TimeSpan.FromSeconds(1);
 
     /// <summary>The same while this node has no order: there mostly is none.</summary>
@@ -35,8 +35,11 @@ internal sealed class OrderExchange(FlockState state, Mail mail, OrderBook book,
     /// <summary>Time between two comparisons otherwise: two bytes a second.</summary>
     public static readonly TimeSpan QuietPeriod = TimeSpan.FromSeconds(45);
 
-    /// <summary>How long after a change of the view, or a difference, comparisons stay eager.</summary>
+    /// <summary>How long after those comparisons stay eager.</summary>
     public static readonly TimeSpan EagerFor = TimeSpan.FromSeconds(8);
+
+    /// <summary>Who may have been away compares within this time: until then it obeys operators and trusts nodes that the flock may have taken back.</summary>
+    public static readonly TimeSpan ReturnDelay = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Datagrams with orders sent in answer, at once and a second.</summary>
     public const int AnswerBurst = 2 * OrderBook.MaxOrders;
@@ -57,6 +60,8 @@ internal sealed class OrderExchange(FlockState state, Mail mail, OrderBook book,
     private Instant _compareDue = state.Now + state.Random.Next(EagerPeriod);
     private Instant _eagerUntil;
     private int _sizeSeen = 1;
+    private int _fewestReached = 1;
+    private uint _lifeSeen;
     private bool _wasStale;
 
     public Instant Due => Instant.Min(_underWay.Count == 0 ? Instant.Never : _pushDue, _compareDue);
@@ -64,18 +69,21 @@ internal sealed class OrderExchange(FlockState state, Mail mail, OrderBook book,
     /// <summary>Begins to spread an order that this node has just taken.</summary>
     public void Tell(OperatorOrder order)
     {
+        // Once the pushing is over: for what it left out, or had no room for.
+        Hasten(EagerPeriod / 2, EagerPeriod);
         if (_underWay.Count == MaxUnderWay)
             return;
         if (_underWay.Count == 0)
             _pushDue = state.Now;
         _underWay.Add((order, Rounds));
-        _eagerUntil = state.Now + EagerFor;
     }
 
     public void Tick()
     {
         if (_underWay.Count > 0 && state.Now >= _pushDue)
             Push();
+        if (NoteReturn() && book.Digest != 0)
+            Hasten(TimeSpan.Zero, ReturnDelay);
         if (IsStale && !_wasStale)
             _compareDue = state.Now;
         _wasStale = IsStale;
@@ -130,6 +138,22 @@ internal sealed class OrderExchange(FlockState state, Mail mail, OrderBook book,
         pending.Limit(order, secondsLeft);
         Tell(order);
         return true;
+    }
+
+    // Others had given this node up, or it reaches half as many again as it did. Not with every newcomer: ten thousand would never come to rest.
+    private bool NoteReturn()
+    {
+        var (life, reached) = (state.Me.Record.Incarnation, state.View.ReachableCount);
+        var isBack = life != _lifeSeen || 2 * reached >= 3 * _fewestReached;
+        (_lifeSeen, _fewestReached) = (life, isBack ? reached : Math.Min(_fewestReached, reached));
+        return isBack;
+    }
+
+    private void Hasten(TimeSpan earliest, TimeSpan spread)
+    {
+        _eagerUntil = state.Now + EagerFor;
+        if (_compareDue > state.Now + earliest + spread)
+            _compareDue = state.Now + earliest + state.Random.Next(spread);
     }
 
     private int Answer(Slot peer, ulong floor, bool isRoster)
