@@ -74,6 +74,9 @@ internal sealed class NodeConnection : IDisposable
     /// <summary>Why the flock may not hear of the last order that was given here; empty where nothing is known to be in the way.</summary>
     public string Unheard { get; set; } = "";
 
+    /// <summary>Who has that order, as the end of a sentence.</summary>
+    public string Spread => Unheard.Length == 0 ? "every member has it within seconds" : "only those that this node reaches have it";
+
     /// <summary>For a call that is one question and one answer.</summary>
     public CallOptions Within(CancellationToken cancellationToken) => new(deadline: Deadline, cancellationToken: cancellationToken);
 

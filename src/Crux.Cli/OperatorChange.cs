@@ -39,7 +39,7 @@ internal static class OperatorChange
             () => new OperatorChangeJson(sequence, name, role.ToString().ToLowerInvariant(), made, upheld),
             terminal =>
             {
-                terminal.Out.WriteLine($"Operator '{name}' has the role '{role.ToString().ToLowerInvariant()}': order {sequence}, every member has it within seconds.");
+                terminal.Out.WriteLine($"Operator '{name}' has the role '{role.ToString().ToLowerInvariant()}': order {sequence}, {node.Spread}.");
                 if (made is not null)
                     Paragraph.Write(terminal.Out, terminal, new Cell(" "), $"{made} is the key: hand it over by a safe way, and keep no copy.");
             });
@@ -56,7 +56,7 @@ internal static class OperatorChange
         var (sequence, upheld) = await GiveAsync(node, rootKeyPath, reply, roster.Without(name), cancellationToken);
         run.Answer(
             () => new OperatorChangeJson(sequence, name, null, null, upheld),
-            terminal => terminal.Out.WriteLine($"Operator '{name}' may give no more orders: order {sequence}, every member has it within seconds."));
+            terminal => terminal.Out.WriteLine($"Operator '{name}' may give no more orders: order {sequence}, {node.Spread}."));
         run.Warn($"What {name} had ordered still stands: see 'crux audit'. Take back what should not, with 'crux trust' and 'crux node'.");
         return ExitCode.Ok;
     }

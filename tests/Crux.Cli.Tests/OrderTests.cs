@@ -68,6 +68,21 @@ public sealed class OrderTests
     }
 
     [Fact]
+    public async Task Rules_changed_where_no_majority_is_hold_there_under_the_next_number_and_are_not_said_to_be_everywhere()
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = StaticDesk.Crowded);
+        var key = node.WriteKey();
+        Assert.Contains("every member has it", (await node.RunAsync("trust", "allow", "web", "galumph2", "--operator-key", key)).Out, StringComparison.Ordinal);
+
+        node.Desk.Standing = StaticDesk.Unled(here: 1, gone: 2) with { Sealing = StaticDesk.Crowded.Sealing };
+        var run = await node.RunAsync("trust", "allow", "batch", "galumph2", "--operator-key", key);
+        Assert.DoesNotContain("every member has it", run.Out, StringComparison.Ordinal);
+        Assert.Contains("those stay, and this change is lost", run.Out, StringComparison.Ordinal);
+        Assert.Equal(node.Desk.Orders[0].Sequence + 1, node.Desk.Orders[1].Sequence);
+        Assert.Equal(2, (await node.RunAsync("trust", "rules", "--json")).Json.GetProperty("rules").GetArrayLength());
+    }
+
+    [Fact]
     public async Task The_secret_is_replaced_while_members_are_unreachable_only_where_that_is_meant()
     {
         using var folder = new TemporaryFolder();

@@ -31,7 +31,8 @@ internal static class AuditCommand
         var read = reply.Entries.Select(entry => (entry.TakenUnixMs, Order: OperatorOrder.TryRead(entry.Order.Span, out var order) ? order : null)).ToList();
         signatures.Learn(read.Select(it => it.Order).OfType<OperatorOrder>());
         var names = read.Exists(it => it.Order is { } order && NamesNodes(order)) ? await NodeNames.KnownAsync(node, cancellationToken) : [];
-        var orders = read.Select(it => Read(it.TakenUnixMs, it.Order, signatures, names)).ToList();
+        var overruled = RuleHistory.FindOverruled(read.Select(it => it.Order).OfType<OperatorOrder>()).ToHashSet();
+        var orders = read.Select(it => Read(it.TakenUnixMs, it.Order, signatures, overruled, names)).ToList();
         run.Answer(
             () => new AuditJson(orders, reply.Problem),
             terminal =>
@@ -50,12 +51,13 @@ internal static class AuditCommand
         return orders.TrueForAll(order => order.Verified) ? ExitCode.Ok : ExitCode.No;
     }
 
-    private static AuditOrderJson Read(long takenUnixMs, OperatorOrder? order, OrderSignatures signatures, Dictionary<NodeId, string> names) => order is null
-        ? new(Words.At(takenUnixMs), 0, "", "unknown", "an order of another version of crux", "", false, [])
-        : new(Words.At(takenUnixMs), order.Sequence, order.Id.ToString(), Word(order.Kind), WhatOf(order), signatures.NameOf(order), signatures.IsRight(order),
+    private static AuditOrderJson Read(long takenUnixMs, OperatorOrder? order, OrderSignatures signatures, HashSet<OperatorOrder> overruled, Dictionary<NodeId, string> names) => order is null
+        ? new(Words.At(takenUnixMs), 0, "", "unknown", "an order of another version of crux", "", false, false, [])
+        : new(Words.At(takenUnixMs), order.Sequence, order.Id.ToString(), Word(order.Kind), WhatOf(order), signatures.NameOf(order), signatures.IsRight(order), overruled.Contains(order),
             NamesNodes(order) ? [.. OrderNodes.Read(order.Payload.Span).Select(id => new OrderedNodeJson(id.ToString(), names.GetValueOrDefault(id, "")))] : []);
 
-    private static string Shown(AuditOrderJson order) => order.Nodes.Count == 0 ? order.What
+    private static string Shown(AuditOrderJson order) => order.Overruled ? $"(overruled) {order.What}"
+        : order.Nodes.Count == 0 ? order.What
         : string.Join(", ", order.Nodes.Select(node => node.Name.Length > 0 ? $"{node.Name} ({node.Id})" : node.Id));
 
     private static bool NamesNodes(OperatorOrder order) =>

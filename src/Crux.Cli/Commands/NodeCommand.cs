@@ -63,7 +63,7 @@ internal static class NodeCommand
         var order = await OperatorOrders.GiveAsync(node, keyPath, kind, OrderNodes.Write(ids), cancellationToken);
         run.Answer(
             () => new OrderJson(name, order.Sequence, [.. ids.Select(id => id.ToString())]),
-            terminal => terminal.Out.WriteLine($"Order {order.Sequence}, {name} {string.Join(", ", nodes)}, is given; every member has it within seconds."));
+            terminal => terminal.Out.WriteLine($"Order {order.Sequence}, {name} {string.Join(", ", nodes)}, is given; {node.Spread}."));
         if (kind == OrderKind.Deny && keys.Generation == 0)
             run.Warn("This flock has no keys of its own yet: until it has, who holds the flock file reads it and speaks in it. They come with the leader that voters elect; see 'crux key show', and take the machine off the network till then.");
         return ExitCode.Ok;

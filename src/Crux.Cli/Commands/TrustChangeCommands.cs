@@ -92,7 +92,7 @@ internal static class TrustChangeCommands
                 {
                     foreach (var change in wanted)
                         terminal.Out.WriteLine(change.ToString());
-                    terminal.Out.WriteLine($"Revision {after.Revision}, order {order.Sequence}; every member has it within seconds.");
+                    terminal.Out.WriteLine($"Revision {after.Revision}, order {order.Sequence}; {node.Spread}.");
                 });
             if (sheet.Reply.Missing)
                 run.Warn("There were newer rules, and no member has them any more. They are lost, and this was made from those before: look whether something is missing with 'crux trust rules'.");

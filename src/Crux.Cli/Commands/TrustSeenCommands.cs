@@ -190,7 +190,7 @@ internal static class TrustSeenCommands
             {
                 foreach (var rule in proposals)
                     terminal.Out.WriteLine($"+ {rule}");
-                terminal.Out.WriteLine($"Revision {after.Revision}, order {order.Sequence}; every member has it within seconds.");
+                terminal.Out.WriteLine($"Revision {after.Revision}, order {order.Sequence}; {node.Spread}.");
             });
         TrustTargets.TellOfModes(run, sheet.Set, after, changes);
         return ExitCode.Ok;

@@ -2,6 +2,7 @@ using Crux.Machines.Flock.Attributes;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Durable;
 using Crux.Machines.Flock.Events;
+using Crux.Machines.Trust;
 using Crux.Services.Operator;
 
 namespace Crux.Node.Flock;
@@ -36,14 +37,21 @@ internal sealed class FlockOrderDesk(FlockDriver flock) : IOrderDesk
     public Task<FlockAuthority> GetAuthorityAsync(CancellationToken cancellationToken) =>
         flock.AskAsync((machine, _, _) => machine.Authority).WaitAsync(cancellationToken);
 
-    public Task<FlockStanding> LookAsync(CancellationToken cancellationToken) => flock.AskAsync((machine, now, _) => new FlockStanding(
-        machine.Sealing, machine.Foreigners, machine.Unread, machine.Neighbourhood.Ranges, machine.Neighbourhood.Port, machine.OrderCount, machine.Attributes[0].Values, _clones, now)
+    public Task<FlockStanding> LookAsync(CancellationToken cancellationToken) => flock.AskAsync((machine, now, _) =>
     {
-        Contacts = machine.Neighbourhood.Contacts,
-        Aside = _aside,
-        Evicted = flock.WhyEvicted,
-        NotWritten = flock.NotWritten,
-        Election = machine.Election,
+        var orders = machine.RememberedOrders;
+        return new FlockStanding(
+            machine.Sealing, machine.Foreigners, machine.Unread, machine.Neighbourhood.Ranges, machine.Neighbourhood.Port, machine.OrderCount, machine.Attributes[0].Values, _clones, now)
+        {
+            Contacts = machine.Neighbourhood.Contacts,
+            Aside = _aside,
+            Evicted = flock.WhyEvicted,
+            NotWritten = flock.NotWritten,
+            Election = machine.Election,
+            DisownedRules = RuleHistory.FindDisowned(orders, machine.Authority.Roster),
+            RosterSequence = orders.LastOrDefault(order => order.Kind == OrderKind.Operators)?.Sequence ?? 0,
+            RulesSequence = orders.LastOrDefault(order => order.Kind == OrderKind.Rules)?.Sequence ?? 0,
+        };
     }).WaitAsync(cancellationToken);
 
     public Task<ProbeResult> ProbeAsync(NetAddress address, CancellationToken cancellationToken) => FlockProbe.AskAsync(flock, address, cancellationToken);

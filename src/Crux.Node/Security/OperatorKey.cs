@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Keys;
+using Crux.Machines.Trust;
 using Crux.Protos;
 
 namespace Crux.Node.Security;
@@ -10,7 +11,6 @@ namespace Crux.Node.Security;
 /// <summary>The operator's own key, P-256: signs what changes trust or intent. It stays with the operator and never goes to a node.</summary>
 public sealed class OperatorKey : IDisposable
 {
-
     private readonly ECDsa _key;
 
     private P256NodeSigner? _signer;
@@ -29,8 +29,13 @@ public sealed class OperatorKey : IDisposable
         ArgumentNullException.ThrowIfNull(flock);
         var lineage = flock.Lineage.Length == Id128.SizeBytes ? Id128.Read(flock.Lineage.Span) : 0;
         var authority = new FlockAuthority(flock.Bloc, flock.Flock, lineage, flock.HighestSequence, flock.OperatorKey.Memory);
-        // Two operators on two machines need no agreement: the wall clock keeps their numbers apart, and only the order of numbers ever counts.
-        var sequence = Math.Max(authority.HighestSequence + 1, (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var next = OrderNumbers.Next(flock.HighestSequence, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var sequence = kind switch
+        {
+            OrderKind.Operators => OrderNumbers.Replacing(next, flock.RosterSequence, flock.CutOff),
+            OrderKind.Rules => OrderNumbers.Replacing(next, flock.RulesSequence, flock.CutOff),
+            _ => next,
+        };
         var id = Id128.Read(RandomNumberGenerator.GetBytes(Id128.SizeBytes));
         return OperatorOrder.Sign(kind, authority, id, sequence, payload, Signer);
     }

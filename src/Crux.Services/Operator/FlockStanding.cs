@@ -31,6 +31,18 @@ public sealed record FlockStanding(
     /// <summary>How the election stands at this node; null where there is none.</summary>
     public ElectionReport? Election { get; init; }
 
+    /// <summary>Whether this node has lost the flock's elected leader, and the voters that could elect another.</summary>
+    public bool LacksMajority => Election is { UnledSince: not null } election && (election.LacksMajority || election.Voters.IsEmpty);
+
+    /// <summary>The order of a former operator by which the rules hold here, and not everywhere; null where there is none.</summary>
+    public OperatorOrder? DisownedRules { get; init; }
+
+    /// <summary>The sequence of the newest order about operators; 0 where there is none.</summary>
+    public ulong RosterSequence { get; init; }
+
+    /// <summary>The same about rules, whether their set has come or not.</summary>
+    public ulong RulesSequence { get; init; }
+
     /// <summary>Copies that nobody has cured yet: where one was, there is no other member now.</summary>
     public IEnumerable<CloneSeen> ClonesIn(GroupSnapshot view) => Clones.Where(clone => !view.Members.Any(member => member.Address == clone.Aside && member.Id != clone.Id));
 

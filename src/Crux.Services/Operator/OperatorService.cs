@@ -1,5 +1,6 @@
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
+using Crux.Services.Trust;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
@@ -20,6 +21,7 @@ internal sealed class OperatorService(
     IOrderDesk orders,
     OrderTurns turns,
     OrderReach reach,
+    RuleBoard rules,
     IKeyDesk keys) : Protos.Operator.OperatorBase
 {
     private const int SecretBytes = 32;
@@ -174,6 +176,7 @@ internal sealed class OperatorService(
     public override async Task<GetAuthorityReply> GetAuthority(GetAuthorityRequest request, ServerCallContext context)
     {
         var authority = await AtDesk(orders.GetAuthorityAsync(context.CancellationToken));
+        var standing = await AtDesk(orders.LookAsync(context.CancellationToken));
         return new GetAuthorityReply
         {
             Bloc = authority.Bloc,
@@ -183,6 +186,10 @@ internal sealed class OperatorService(
             OperatorKey = ByteString.CopyFrom(authority.OperatorKey.Span),
             Roster = ByteString.CopyFrom(authority.Roster.ToPayload()),
             OrdersOfOthers = { authority.OfOthers.Select(order => ByteString.CopyFrom(order.Raw.Span)) },
+            RosterSequence = standing.RosterSequence,
+            // A set may have come from another node before its order, or have outlived it in a power cut.
+            RulesSequence = Math.Max(standing.RulesSequence, rules.Current.Source?.Order.Sequence ?? 0),
+            CutOff = standing.Evicted is not null || standing.LacksMajority,
         };
     }
 

@@ -4,7 +4,7 @@ using Grpc.Core;
 namespace Crux.Services.Operator;
 
 /// <summary>Whether the flock will hear of an order that this node is given. Who believes a revocation to hold that nobody heard of is worse off than who was refused.</summary>
-/// <remarks>Thread-safe. ADR 0054.</remarks>
+/// <remarks>Thread-safe. ADR 0054, ADR 0056.</remarks>
 internal sealed class OrderReach(NodeFacts node, IOrderDesk orders, IKeyDesk keys)
 {
     /// <summary>Asked before the order is taken, which may itself shut this node or the voters out.</summary>
@@ -29,12 +29,16 @@ internal sealed class OrderReach(NodeFacts node, IOrderDesk orders, IKeyDesk key
                 : throw Refusal($"{shutOut.What} {shutOut.Remedy}");
         }
         if (standing.Evicted is not null)
-            return "The flock does not have this order yet: it has evicted this node, and hears of it when that is back. To have it hold at once, give the command on a member too.";
-        if (isForLostMajority || standing.Election is not { UnledSince: not null } election || !(election.LacksMajority || election.Voters.IsEmpty))
+            return $"The flock does not have this order yet: it has evicted this node, and hears of it when that is back. To have it hold at once, give the command on a member too.{Yields(kind)}";
+        if (isForLostMajority || !standing.LacksMajority)
             return "";
         return "Only a part of the flock may have this order: this node sees no majority of the voters. Where the others still run, it does not hold until the network is mended; "
-            + (kind is OrderKind.Rules or OrderKind.Operators ? "and of what both sides change meanwhile, only the later change stays. " : "give the command on one of them too. ") + "See 'crux doctor'.";
+            + $"give the command on one of them too.{Yields(kind)} See 'crux doctor'.";
     }
+
+    private static string Yields(OrderKind kind) => kind is OrderKind.Rules or OrderKind.Operators
+        ? $" If the {(kind == OrderKind.Rules ? "rules" : "operators")} are changed there while this node is cut off, those stay, and this change is lost."
+        : "";
 
     private static RpcException Refusal(string why) => RpcFault.WrongPlace($"The order is not taken, since the flock would not hear of it: give the command on a member. {why}");
 }

@@ -34,7 +34,7 @@ internal static class VoterShortage
         var needed = (election.Voters.Length / 2) + 1 - election.VotersHere;
         return new("no-majority", true,
             $"No fenced leader: {missing.Count} of {election.Voters.Length} voters are gone ({Names(missing)}). The registry takes no changes, and keys are not rotated.",
-            $"Bring {needed} of them back with {(needed == 1 ? "its disk" : "their disks")}, or mend the network to them. If they are lost for good, disks and all: {Refound}.");
+            $"Bring {needed} of them back with {(needed == 1 ? "its disk" : "their disks")}, or mend the network to them: 'crux doctor {missing[0].Address}' asks there. If they are lost for good, disks and all: {Refound}.");
     }
 
     private static string Names(List<VoterReport> voters) =>
