@@ -1,12 +1,8 @@
-using Crux.Machines.Flock.Authority;
-
 namespace Crux.Machines.Tests.Flock.Keys;
 
 /// <summary>Whatever befell a few machines, once all of them run again they come to an elected leader and to the same keys.</summary>
 public sealed class DeadEndStories
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
-
     /// <summary>It may not grant them, since nobody told it what was ordered; and nobody else has them, to tell it or to elect with it.</summary>
     [Fact]
     public void Who_has_just_got_the_keys_from_one_that_is_then_started_anew_does_not_keep_them_to_itself_for_ever()
@@ -15,7 +11,7 @@ public sealed class DeadEndStories
         {
             var flock = SealedFlock.Of(2, seed);
             var holder = StartBothAnew(flock);
-            Assert.True(flock.RunUntil(() => IsWell(flock), Patience), $"seed {seed}\n{SealedFlock.Describe(flock)}");
+            Assert.True(flock.RunUntil(() => Mishaps.AreWell(flock, [.. flock.Living]), Mishaps.Patience), $"seed {seed}\n{SealedFlock.Describe(flock)}");
             // It was never in a position to say who may have the former ones.
             Assert.Equal(2U, holder.Machine.Keys.Generation);
         }
@@ -37,18 +33,9 @@ public sealed class DeadEndStories
                 flock.Run(TimeSpan.FromSeconds(12));
             }
             for (var left = 3 + chance.Next(8); left > 0; left--)
-            {
-                Strike(flock, ref nodes[chance.Next(nodes.Length)], chance.Next(7));
-                flock.Run(TimeSpan.FromSeconds(chance.Next(3) == 0 ? chance.NextDouble() : 10 * chance.NextDouble()));
-            }
-
-            foreach (var node in nodes)
-            {
-                (node.IsFrozen, node.Island) = (false, 0);
-                if (node.IsDead)
-                    SealedFlock.StartAgain(flock, node);
-            }
-            Assert.True(flock.RunUntil(() => IsWell(flock), Patience), $"seed {seed}\n{SealedFlock.Describe(flock)}");
+                Mishaps.Strike(flock, nodes, chance);
+            Mishaps.End(flock, nodes);
+            Assert.True(flock.RunUntil(() => Mishaps.AreWell(flock, [.. flock.Living]), Mishaps.Patience), $"seed {seed}\n{SealedFlock.Describe(flock)}");
         }
     }
 
@@ -58,38 +45,10 @@ public sealed class DeadEndStories
         var leader = SealedFlock.LeaderOf(flock);
         var holder = SealedFlock.StartAgain(flock, SealedFlock.MemberOf(flock));
         flock.Filter = (_, _, _) => holder.Machine.Keys.Generation == 0;
-        Assert.True(flock.RunUntil(() => holder.Machine.Keys.Generation == 1, Patience));
+        Assert.True(flock.RunUntil(() => holder.Machine.Keys.Generation == 1, Mishaps.Patience));
         flock.Filter = null;
         SealedFlock.StartAgain(flock, leader);
         Assert.False(holder.Machine.State.Admission.IsCurrent);
         return holder;
     }
-
-    private static void Strike(TestFlock flock, ref TestNode node, int how)
-    {
-        switch (how)
-        {
-            case 0 or 1 when !node.IsDead && !node.IsFrozen:
-                SealedFlock.TryPlace(flock, node, OrderKind.RotateKeys, []);
-                break;
-            case 2:
-                node.IsFrozen = !node.IsFrozen;
-                break;
-            case 3:
-                node.IsDead = true;
-                break;
-            case 4 or 5:
-                var island = node.Island;
-                node = SealedFlock.StartAgain(flock, node);
-                node.Island = island;
-                break;
-            case 6:
-                node.Island = 1 - node.Island;
-                break;
-        }
-    }
-
-    private static bool IsWell(TestFlock flock) => flock.IsAtOne()
-        && flock.Living.All(node => node.View.Grade == LeaderGrade.Fenced && node.Machine.Keys is { Generation: > 0, Next: 0 })
-        && flock.Living.DistinctBy(node => node.Machine.State.Gate.Ring.Active!.Id).Count() == 1;
 }
