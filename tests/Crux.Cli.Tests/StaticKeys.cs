@@ -7,12 +7,17 @@ namespace Crux.Cli.Tests;
 /// <summary>Keys as the test states them.</summary>
 internal sealed class StaticKeys : IKeyDesk
 {
-    public KeyReport Now { get; set; } = new() { Generation = 3, Epoch = 171, Age = TimeSpan.FromMinutes(114) };
+    private const ushort OfferedTag = 0xbeef;
+
+    public KeyReport Now { get; set; } = new() { Generation = 3, Epoch = 171, Age = TimeSpan.FromMinutes(114), SecretTag = 0x07a1 };
 
     public byte[]? OfferedSecret { get; private set; }
 
     /// <summary>The next generation is in use.</summary>
     public void Rotate() => Now = Now with { Generation = Now.Generation + 1, Age = TimeSpan.Zero, Epoch = 1 };
+
+    /// <summary>The same, and it has brought the secret that was offered.</summary>
+    public void ReplaceSecret() => Now = Now with { Generation = Now.Generation + 1, SecretTag = OfferedTag };
 
     /// <summary>What happens when somebody looks at them.</summary>
     public Action? OnRead { get; set; }
@@ -23,6 +28,6 @@ internal sealed class StaticKeys : IKeyDesk
         return Task.FromResult(Now);
     }
 
-    public Task<byte[]> OfferSecretAsync(ReadOnlyMemory<byte> secret, CancellationToken cancellationToken) =>
-        Task.FromResult(SHA256.HashData((OfferedSecret = secret.ToArray()).AsSpan()));
+    public Task<OfferedSecret> OfferSecretAsync(ReadOnlyMemory<byte> secret, CancellationToken cancellationToken) =>
+        Task.FromResult(new OfferedSecret(SHA256.HashData((OfferedSecret = secret.ToArray()).AsSpan()), OfferedTag));
 }

@@ -101,7 +101,7 @@ public sealed partial class FlockMachine
     }
 
     /// <summary>What an operator's order to replace the flock's secret has to carry: the new one, so that only members can read it; null while the flock has no keys.</summary>
-    public byte[]? OfferSecret(Instant now, ReadOnlySpan<byte> secret)
+    public OfferedSecret? OfferSecret(Instant now, ReadOnlySpan<byte> secret)
     {
         _state.Now = Instant.Max(now, _state.Now);
         return _keys.Offer(secret);

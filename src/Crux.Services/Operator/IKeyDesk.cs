@@ -12,5 +12,5 @@ public interface IKeyDesk
 
     /// <summary>What an order to replace the flock's secret has to carry.</summary>
     /// <exception cref="InvalidOperationException">The flock has no keys yet, or the node stops; the message says which.</exception>
-    Task<byte[]> OfferSecretAsync(ReadOnlyMemory<byte> secret, CancellationToken cancellationToken);
+    Task<OfferedSecret> OfferSecretAsync(ReadOnlyMemory<byte> secret, CancellationToken cancellationToken);
 }

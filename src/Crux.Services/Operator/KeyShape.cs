@@ -15,6 +15,8 @@ internal static class KeyShape
             Generation = held.Generation,
             Epoch = (ulong)held.Epoch,
             Age = Duration.FromTimeSpan(held.Age),
+            Outdated = held.IsOutdated,
+            SecretTag = held.SecretTag,
             Next = held.Next,
             Holding = (uint)held.Holding,
             Needed = (uint)held.Needed,

@@ -288,7 +288,8 @@ internal sealed class OperatorService(
     {
         if (request.Secret.Length != SecretBytes)
             throw Invalid($"A flock's secret has {SecretBytes} bytes; this one has {request.Secret.Length}.");
-        return new OfferSecretReply { Payload = ByteString.CopyFrom(await AtDesk(keys.OfferSecretAsync(request.Secret.Memory, context.CancellationToken))) };
+        var offer = await AtDesk(keys.OfferSecretAsync(request.Secret.Memory, context.CancellationToken));
+        return new OfferSecretReply { Payload = ByteString.CopyFrom(offer.Payload.Span), SecretTag = offer.Tag };
     }
 
     private static async Task<T> AtDesk<T>(Task<T> answer)

@@ -22,7 +22,7 @@ internal struct DeadEnd(FlockState state, KeyOrders orders, KeyCourier courier)
             return;
         }
         // Only members with these keys could tell it what it has to know to grant them. To grant all the same would give them to whom the operator shut out.
-        courier.HasWithheld &= !(state.Admission.WasCurrent && orders.Knows(notice.Order));
+        courier.HasWithheld &= !(state.Admission.WasCurrent && orders.KnowsAllOf(notice));
         var awaitsNewerInVain = !isDeaf && active.Id != notice.Active && active.Id.Lineage == notice.Lineage;
         _givesUpAt = courier.HasWithheld || awaitsNewerInVain ? Instant.Min(_givesUpAt, state.Now + Rotation.Patience) : Instant.Never;
         if (state.Now < _givesUpAt)

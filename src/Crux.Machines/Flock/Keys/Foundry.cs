@@ -2,11 +2,17 @@ using System.Security.Cryptography;
 
 namespace Crux.Machines.Flock.Keys;
 
-/// <summary>Makes the flock's generations where this node leads.</summary>
+/// <summary>Makes the flock's generations where this node leads, and offers of a new secret.</summary>
 internal sealed class Foundry(FlockState state, KeyOrders orders)
 {
-    /// <summary>Where their keys come from.</summary>
-    public KeyMint Mint { get; } = new(state.Self.BootSecret.Span);
+    private readonly KeyMint _mint = new(state.Self.BootSecret.Span);
+
+    /// <summary>Seals a new flock secret for the leader, so that an order can carry it; null while the flock has no keys.</summary>
+    public OfferedSecret? Offer(ReadOnlySpan<byte> secret)
+    {
+        var joinKey = JoinTier.KeyOf(secret, state.Credentials);
+        return state.Gate.Ring.Active is { } active ? new(SecretOffer.Seal(active, _mint, joinKey, state.Ciphers), JoinTier.TagOf(joinKey)) : null;
+    }
 
     /// <summary>The next generation, held from now on.</summary>
     /// <param name="number">Its number.</param>
@@ -22,7 +28,7 @@ internal sealed class Foundry(FlockState state, KeyOrders orders)
         do
         {
             secret.Clear();
-            Mint.Make(secret[..IFrameCipherSource.KeyBytes]);
+            _mint.Make(secret[..IFrameCipherSource.KeyBytes]);
             var joinKey = orders.OfferedJoinKey is { } offered ? offered : before is null ? default : before.JoinKey;
             joinKey.CopyTo(secret[IFrameCipherSource.KeyBytes..]);
             minted = Generation.Mint(state.Now, state.Fence!.Value.Lineage, state.Fence.Value.Term, number, secret);

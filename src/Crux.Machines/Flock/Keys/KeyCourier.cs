@@ -134,7 +134,7 @@ internal sealed class KeyCourier(FlockState state, Mail mail, KeyOrders orders)
     /// <summary>Serves those who asked too early, as far as that is possible now.</summary>
     public void ServeWaiting(KeyNotice notice)
     {
-        for (var i = _waiting.Count - 1; i >= 0 && orders.Knows(notice.Order); i--)
+        for (var i = _waiting.Count - 1; i >= 0 && orders.KnowsAllOf(notice); i--)
         {
             if (IsDone(_waiting[i], notice, []))
                 _waiting.RemoveAt(i);
@@ -174,7 +174,7 @@ internal sealed class KeyCourier(FlockState state, Mail mail, KeyOrders orders)
     // Judged when there is something to give, not when it was asked for: orders may have come in between.
     private bool IsDone(NodeBlob asker, KeyNotice notice, ReadOnlySpan<ushort> held)
     {
-        if (!state.Admission.IsCurrent || !orders.Knows(notice.Order))
+        if (!state.Admission.IsCurrent || !orders.KnowsAllOf(notice))
             return false;
         var verdict = state.Admission.Judge(state.Now, asker.Id, asker.Name, asker.Address);
         if (verdict == Admittance.Admitted)

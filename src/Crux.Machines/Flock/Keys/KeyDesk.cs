@@ -37,7 +37,6 @@ internal sealed class KeyDesk
     private readonly Rotation _rotation;
     private readonly Foundry _foundry;
     private readonly NoticeChoice _choice;
-    private readonly OutdatedKeys _outdated;
     private readonly Doorway _doorway;
     private readonly TokenBucket _reminders = new(ReminderBurst, RemindersPerSecond);
     private readonly TokenBucket _unreadable = new(UnreadableBurst, UnreadablePerSecond);
@@ -51,10 +50,10 @@ internal sealed class KeyDesk
 
     public KeyDesk(FlockState state, Mail mail, KeyOrders orders)
     {
-        (_state, _orders, _foundry, _choice, _outdated) = (state, orders, new Foundry(state, orders), new NoticeChoice(state), new OutdatedKeys(state, orders));
+        (_state, _orders, _foundry, _choice) = (state, orders, new Foundry(state, orders), new NoticeChoice(state));
         (_courier, _news, _rotation) = (new KeyCourier(state, mail, orders), new KeyNews(state, mail), new Rotation(number => _foundry.Make(number, Notice), orders.Knows));
         (_proofs, _deadEnd) = (new KeyProofs(state, mail, _rotation), new DeadEnd(state, orders, _courier));
-        (orders.Outdates, orders.Answered) = (order => _outdated.Note(order, Notice), () => Notice?.Order ?? 0);
+        orders.Answered = () => Notice?.Order ?? 0;
         var fileTag = default(ushort?);
         if (state.Memory.Of(DurableKind.Keys) is { } kept)
             Notice = KeyMemory.Read(state.Now, kept.Span, Ring, state.Admission, out fileTag);
@@ -98,6 +97,8 @@ internal sealed class KeyDesk
         Generation = Ring.Active?.Id.Number ?? 0,
         Epoch = Ring.Active?.Time.At(_state.Now) ?? 0,
         Age = Ring.Active?.Time.Elapsed(_state.Now) ?? TimeSpan.Zero,
+        IsOutdated = Ring.Active is { } active && Believed is { } notice && (active.Id != notice.Active || !notice.Heeds(_orders.Outdating)),
+        SecretTag = _state.Gate.Joining.FlockTag,
         Next = Notice?.Next.Number ?? 0,
         Holding = Counted.Holding,
         Needed = Counted.Needed,
@@ -112,6 +113,9 @@ internal sealed class KeyDesk
 
     // A leader that was revoked must not make the keys that are to leave it out.
     private bool MakesKeys => _state.Fence is { IsMine: true } && !_state.Admission.IsRevoked(_state.Id);
+
+    // Nor is it believed that it has made them.
+    private KeyNotice? Believed => Notice is { Heeded.IsEmpty: false } notice && _state.Admission.IsRevoked(notice.Leader) ? notice with { Heeded = [] } : Notice;
 
     private Keyring Ring => _state.Gate.Ring;
 
@@ -155,9 +159,8 @@ internal sealed class KeyDesk
             _news.SendState(Notice, address, salt);
     }
 
-    /// <summary>Seals a new flock secret for the leader, so that an order can carry it; null while the flock has no keys.</summary>
-    public byte[]? Offer(ReadOnlySpan<byte> secret) =>
-        Ring.Active is { } active ? SecretOffer.Seal(active, _foundry.Mint, JoinTier.KeyOf(secret, _state.Credentials), _state.Ciphers) : null;
+    /// <inheritdoc cref="Foundry.Offer"/>
+    public OfferedSecret? Offer(ReadOnlySpan<byte> secret) => _foundry.Offer(secret);
 
     /// <summary>Somebody wants to see how a rotation goes: the leader is asked, and its answer shows in the next report.</summary>
     public void AskProgress()
@@ -220,7 +223,7 @@ internal sealed class KeyDesk
         }
         if (_state.Now < _rotation.Due)
             return;
-        if (_rotation.Decide(_state.Now, fence, Notice, Ring, _orders.LastAsking, _outdated.LastOf(Notice), _state.IsSettled, CountedMembers) is { } word)
+        if (_rotation.Decide(_state.Now, fence, Believed, Ring, _orders.LastAsking, _orders.Outdating, _state.IsSettled, CountedMembers) is { } word)
         {
             // It has asked around. Nobody can know better than who leads.
             _state.Admission.Confirm();
@@ -256,8 +259,6 @@ internal sealed class KeyDesk
 
     private void Learn(KeyNotice notice)
     {
-        if (Notice is not null && _state.Admission.IsRevoked(notice.Leader))
-            return;
         if (Notice?.Digest != notice.Digest && _choice.IsNews(notice, Notice) && notice.IsSignedRight(_state.Now, _state.Checks) == true)
             Follow(notice);
     }
@@ -357,10 +358,11 @@ internal sealed class KeyDesk
         if (reader.Failed || notice.IsSignedRight(_state.Now, _state.Checks) != true)
             return !reader.Failed;
         Learn(notice);
-        // What a stranger names would let it speak to this node as members do.
-        if (!_choice.MayHaveMade(notice, Notice))
+        var id = isNext ? notice.Next : notice.Active;
+        // What a stranger names would let it speak to this node as members do. What this node goes by it needs, though its maker was revoked since.
+        if (id != Notice?.Active && !_choice.MayHaveMade(notice, Notice))
             return true;
-        var generation = _courier.Open(from, isNext ? notice.Next : notice.Active, ref reader, out var isHonest);
+        var generation = _courier.Open(from, id, ref reader, out var isHonest);
         if (generation is null)
             return isHonest;
         var isNewcomer = Ring.Count == 0 && _keptNumber == 0 && generation.Id.Number > 1;

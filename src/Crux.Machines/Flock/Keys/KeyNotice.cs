@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Codec;
 
 namespace Crux.Machines.Flock.Keys;
@@ -14,14 +16,26 @@ namespace Crux.Machines.Flock.Keys;
 /// <param name="Next">Fetch this, and seal with it once a later notice says so; none while nothing is under way.</param>
 internal sealed record KeyNotice(Id128 Lineage, ulong Term, uint Revision, ulong Order, GenerationId Active, GenerationId Next)
 {
-    public const int MaxBytes = StatementBytes + 1 + Membership.NodeBlob.MaxPublicKeyBytes + INodeSigner.SignatureBytes;
+    public const int MaxBytes = MaxStatementBytes + 1 + Membership.NodeBlob.MaxPublicKeyBytes + INodeSigner.SignatureBytes;
 
-    private const int StatementBytes = 16 + 8 + 4 + 8 + (2 * GenerationId.SizeBytes);
+    /// <summary>The revocations that a book holds, and the last new secret.</summary>
+    public const int MaxHeeded = OrderBook.MaxRevocations + 1;
+
+    private const int MaxStatementBytes = 16 + 8 + 4 + 8 + (2 * GenerationId.SizeBytes) + 2 + (MaxHeeded * sizeof(ulong));
+
+    // Where the length of the leader's key is expected, which is never 0: most flocks never shut anybody out, and say nothing of it.
+    private const byte HeededFollow = 0;
 
     private byte[] _leaderKey = [];
     private byte[] _signature = [];
 
     private static ReadOnlySpan<byte> Context => "crux key notice v1\0"u8;
+
+    /// <summary>
+    /// The orders, by <see cref="OrderBook.NameOf"/>, that shut somebody out or replace the secret and were known to all who have made or granted the <see cref="Newest"/> generation.
+    /// Their sequences would not tell: one that was given beyond a cut is heard after later ones.
+    /// </summary>
+    public ImmutableArray<ulong> Heeded { get; init; } = [];
 
     /// <summary>Who signed.</summary>
     public NodeId Leader { get; private init; }
@@ -35,15 +49,18 @@ internal sealed record KeyNotice(Id128 Lineage, ulong Term, uint Revision, ulong
     /// <summary>Whether it goes before <paramref name="other"/> of the same lineage.</summary>
     public bool IsNewerThan(KeyNotice other) => Term != other.Term ? Term > other.Term : Revision > other.Revision;
 
+    /// <summary>Whether its newest generation will do after all these orders.</summary>
+    public bool Heeds(ImmutableArray<ulong> orders) => orders.IsEmpty || orders.All(Heeded.Contains);
+
     public KeyNotice Signed(INodeSigner signer)
     {
         var signature = new byte[INodeSigner.SignatureBytes];
-        signer.Sign(Message(stackalloc byte[StatementBytes + 32]), signature);
+        signer.Sign(Message(stackalloc byte[MaxStatementBytes + 32]), signature);
         return this with { Leader = NodeId.FromPublicKey(signer.PublicKey.Span), _leaderKey = signer.PublicKey.ToArray(), _signature = signature };
     }
 
     /// <summary>Whether the node that it names signed it; null where there is too much to check to tell now.</summary>
-    public bool? IsSignedRight(Instant now, SignatureChecks checks) => checks.Check(now, _leaderKey, Message(stackalloc byte[StatementBytes + 32]), _signature);
+    public bool? IsSignedRight(Instant now, SignatureChecks checks) => checks.Check(now, _leaderKey, Message(stackalloc byte[MaxStatementBytes + 32]), _signature);
 
     public void Write(ref WireWriter writer)
     {
@@ -57,16 +74,30 @@ internal sealed record KeyNotice(Id128 Lineage, ulong Term, uint Revision, ulong
     {
         var notice = new KeyNotice(
             reader.Id128(), reader.UInt64(), reader.UInt32(), reader.UInt64(), GenerationId.Read(ref reader), GenerationId.Read(ref reader));
-        var key = reader.Take(reader.Byte());
+        var keyLength = reader.Byte();
+        if (keyLength == HeededFollow)
+            (notice, keyLength) = (notice with { Heeded = ReadHeeded(ref reader) }, reader.Byte());
+        var key = reader.Take(keyLength);
         if (key.Length is 0 or > Membership.NodeBlob.MaxPublicKeyBytes)
             reader.Fail();
         var signature = reader.Take(INodeSigner.SignatureBytes);
         return reader.Failed ? notice : notice with { Leader = NodeId.FromPublicKey(key), _leaderKey = key.ToArray(), _signature = signature.ToArray() };
     }
 
+    private static ImmutableArray<ulong> ReadHeeded(ref WireReader reader)
+    {
+        var count = reader.Byte();
+        if (count is 0 or > MaxHeeded)
+            reader.Fail();
+        var names = ImmutableArray.CreateBuilder<ulong>();
+        while (names.Count < count && !reader.Failed)
+            names.Add(reader.UInt64());
+        return names.ToImmutable();
+    }
+
     private ReadOnlySpan<byte> Message(Span<byte> buffer)
     {
-        Span<byte> statement = stackalloc byte[StatementBytes];
+        Span<byte> statement = stackalloc byte[MaxStatementBytes];
         var writer = new WireWriter(statement);
         WriteStatement(ref writer);
         return Codec.Signed.Message(Context, writer.Written, buffer);
@@ -80,5 +111,11 @@ internal sealed record KeyNotice(Id128 Lineage, ulong Term, uint Revision, ulong
         writer.UInt64(Order);
         Active.Write(ref writer);
         Next.Write(ref writer);
+        if (Heeded.IsEmpty)
+            return;
+        writer.Byte(HeededFollow);
+        writer.Byte((byte)Heeded.Length);
+        foreach (var name in Heeded)
+            writer.UInt64(name);
     }
 }

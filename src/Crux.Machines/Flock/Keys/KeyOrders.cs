@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Crux.Machines.Flock.Authority;
 
 namespace Crux.Machines.Flock.Keys;
@@ -17,7 +18,7 @@ internal sealed class KeyOrders
         (_state, _book, _hello) = (state, book, hello);
         book.Serve(OrderKind.RotateKeys, new OrderDuty(order => NeedsLeader() ?? NeedsIds(order, least: 0), _ => { }));
         book.Serve(OrderKind.Exclude, new OrderDuty(order => NeedsIds(order, least: 1), _ => { }));
-        book.Serve(OrderKind.ReplaceSecret, new OrderDuty(CheckSecret, order => Outdates?.Invoke(order)));
+        book.Serve(OrderKind.ReplaceSecret, new OrderDuty(CheckSecret, _ => { }));
         book.Serve(OrderKind.Admission, new OrderDuty(order => NeedsSealing() ?? (order.Payload.Length == 1 ? null : "The order names no way of admission. Give the command again."), SetMode));
         book.Serve(OrderKind.Members, new OrderDuty(CheckRoll, _ => { }));
         book.Serve(OrderKind.Approve, new OrderDuty(CheckAdmission, Approve));
@@ -31,8 +32,23 @@ internal sealed class KeyOrders
     /// </summary>
     public byte[]? OfferedJoinKey => _book.Latest(OrderKind.ReplaceSecret) is { } order ? SecretOffer.Open(_state.Gate.Ring, order.Payload.Span, _state.Ciphers) : null;
 
-    /// <summary>Hears of each order after which no generation will do that was made before it: who is shut out by it may have that.</summary>
-    public Action<OperatorOrder>? Outdates { get; set; }
+    /// <summary>
+    /// The orders, by name, after which no generation will do that was made or granted without knowing them: who is shut out by them may have that.
+    /// Not those of former operators, which newcomers never take.
+    /// </summary>
+    public ImmutableArray<ulong> Outdating
+    {
+        get
+        {
+            var (secret, names) = (_book.Latest(OrderKind.ReplaceSecret), ImmutableArray<ulong>.Empty);
+            foreach (var order in _book.Orders)
+            {
+                if ((order.Kind == OrderKind.Revoke || order == secret) && _book.IsByRight(order))
+                    names = names.Add(OrderBook.NameOf(order));
+            }
+            return names;
+        }
+    }
 
     /// <summary>The order that the present keys answer; 0 for none.</summary>
     public Func<ulong>? Answered { get; set; }
@@ -58,12 +74,13 @@ internal sealed class KeyOrders
     }
 
     /// <summary>The sequence of the last order that asks for a new generation; 0 for none.</summary>
-    public ulong LastAsking => Math.Max(LastOutdating, _book.Latest(OrderKind.RotateKeys)?.Sequence ?? 0);
+    public ulong LastAsking => _book.Orders.LastOrDefault(order => order.Kind is OrderKind.RotateKeys or OrderKind.ReplaceSecret or OrderKind.Revoke)?.Sequence ?? 0;
 
-    /// <summary>The sequence of the last order after which no generation will do that was made before it; 0 for none.</summary>
-    public ulong LastOutdating => Math.Max(_book.Latest(OrderKind.ReplaceSecret)?.Sequence ?? 0, _book.Latest(OrderKind.Revoke)?.Sequence ?? 0);
+    /// <summary>Whether this node knows the orders that a notice answers and heeds. Until it does, it may not know whom they shut out.</summary>
+    public bool KnowsAllOf(KeyNotice notice) =>
+        Knows(notice.Order) && (notice.Heeded.IsEmpty || !notice.Heeded.Except(_book.Orders.Select(OrderBook.NameOf)).Any());
 
-    /// <summary>Whether this node knows the order that a notice answers. Until it does, it may not know whom that order shuts out.</summary>
+    /// <summary>Whether this node knows the order with this sequence, or may have forgotten it.</summary>
     public bool Knows(ulong sequence)
     {
         if (_book.MayHaveForgotten(sequence))
@@ -154,7 +171,6 @@ internal sealed class KeyOrders
     private void Revoke(OperatorOrder order)
     {
         ShutOut(order);
-        Outdates?.Invoke(order);
         // Another may be on its way: who knows only this one would give the keys that both ask for to whom the other shuts out.
         _state.Admission.Doubt(_state.Now + KeyDesk.TimeToLearn);
     }

@@ -17,6 +17,15 @@ public sealed record KeyReport
     /// <summary>Time since the generation was minted, by the flock's time.</summary>
     public TimeSpan Age { get; init; }
 
+    /// <summary>
+    /// Whether other keys are due, <see cref="Next"/> aside: this node knows of newer ones, or of an order to revoke or to replace the secret that
+    /// the leader has not answered yet.
+    /// </summary>
+    public bool IsOutdated { get; init; }
+
+    /// <summary>Tells which secret lets newcomers in. It stands in every frame, and gives nothing away.</summary>
+    public ushort SecretTag { get; init; }
+
     /// <summary>The generation that members fetch now; 0 where none is under way.</summary>
     public uint Next { get; init; }
 

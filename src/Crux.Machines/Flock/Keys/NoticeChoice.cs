@@ -39,6 +39,9 @@ internal sealed class NoticeChoice(FlockState state)
         if (state.Fence is { } fence)
         {
             (_overdueAt, _lonelyAt) = (Instant.Never, Instant.Never);
+            // Who follows nobody takes a revoked leader for a stranger, no worse: others may have no keys but its, and only under these do they hear of the order (ADR 0058).
+            if (known is not null && state.Admission.IsRevoked(notice.Leader))
+                return false;
             if (notice.Lineage == fence.Lineage && notice.Term > fence.Term)
                 Waiting = notice;
             return Waiting is null && notice.Lineage == fence.Lineage && (notice.Leader == fence.Leader || (notice.Term < fence.Term && MayHaveLed(notice.Leader, known)))

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Crux.Machines.Flock.Keys;
 
 /// <summary>
@@ -69,11 +71,11 @@ internal sealed class Rotation(Func<uint, Generation> mint, Func<ulong, bool> kn
     /// <param name="known">The notice by which this node goes.</param>
     /// <param name="ring">The generations that it holds.</param>
     /// <param name="ordered">The sequence of the operator's last order that asks for a new generation; 0 for none.</param>
-    /// <param name="outdated">The last generation that was known when somebody was shut out, or the secret replaced: only a later one will do. Null for none.</param>
+    /// <param name="outdating">The orders known here that shut somebody out or replace the secret: only a generation will do that heeds them all.</param>
     /// <param name="isSettled">Whether the view has settled.</param>
     /// <param name="members">All live members that are not left out, whether or not they are waited for.</param>
     public KeyNotice? Decide(
-        Instant now, Fence fence, KeyNotice? known, Keyring ring, ulong ordered, uint? outdated, bool isSettled, Func<IReadOnlyList<KeyMember>> members)
+        Instant now, Fence fence, KeyNotice? known, Keyring ring, ulong ordered, ImmutableArray<ulong> outdating, bool isSettled, Func<IReadOnlyList<KeyMember>> members)
     {
         if (_lead != (fence.Lineage, fence.Term))
         {
@@ -84,14 +86,17 @@ internal sealed class Rotation(Func<uint, Generation> mint, Func<ulong, bool> kn
         if (Asks(now))
             return null;
         if (known is null || (known.Lineage, known.Term) != _lead || known.Leader != fence.Leader)
-            return Resume(now, known, ring, ordered);
-        var isOutdated = outdated is { } last && !GenerationId.IsAfter(known.Newest, last);
+            return Resume(now, known, ring, ordered, outdating);
+        var isOutdated = !known.Heeds(outdating);
         if (ordered > known.Order || isOutdated)
         {
             var next = known.Next.IsNone || isOutdated ? mint(GenerationId.After(known.Newest)).Id : known.Next;
             Count(next);
-            return known with { Revision = known.Revision + 1, Order = Math.Max(ordered, known.Order), Next = next };
+            return known with { Revision = known.Revision + 1, Order = Math.Max(ordered, known.Order), Next = next, Heeded = outdating };
         }
+        // Whoever waits for an order grants nothing, and this one is forgotten. Should it come again, it outdates these keys.
+        if (outdating.Length < known.Heeded.Length)
+            return known with { Revision = known.Revision + 1, Heeded = outdating };
         if (known.Next.IsNone || (known.Active.IsNone && !isSettled && now - _since < SettlePatience))
             return null;
         return AllHold(now, known.Next, members())
@@ -99,7 +104,7 @@ internal sealed class Rotation(Func<uint, Generation> mint, Func<ulong, bool> kn
             : null;
     }
 
-    private KeyNotice? Resume(Instant now, KeyNotice? known, Keyring ring, ulong ordered)
+    private KeyNotice? Resume(Instant now, KeyNotice? known, Keyring ring, ulong ordered, ImmutableArray<ulong> outdating)
     {
         var (active, next) = (known?.Active ?? default, known?.Next ?? default);
         var lacks = (!active.IsNone && !Holds(ring, active)) || (!next.IsNone && !Holds(ring, next));
@@ -108,11 +113,14 @@ internal sealed class Rotation(Func<uint, Generation> mint, Func<ulong, bool> kn
         active = Holds(ring, active) ? active : default;
         next = Holds(ring, next) ? next : default;
         // A generation that was under way and that nobody alive has is minted anew: it was asked for.
+        var heeded = outdating;
         if (next.IsNone && (active.IsNone || known is { Next.IsNone: false }))
             next = mint(GenerationId.After(known?.Newest ?? 0)).Id;
+        else
+            heeded = [.. outdating.Intersect(known!.Heeded)];
         // What a notice of another flock answered is in no book here, nor an order whose operator was removed before this node heard of it; and whoever waits for an order grants nothing.
         var answered = known is null ? ordered : known.Lineage != _lead.Lineage ? 0 : knowsOrder(known.Order) ? known.Order : Math.Min(ordered, known.Order);
-        return new KeyNotice(_lead.Lineage, _lead.Term, 1, answered, active, next);
+        return new KeyNotice(_lead.Lineage, _lead.Term, 1, answered, active, next) { Heeded = heeded };
     }
 
     private bool AllHold(Instant now, GenerationId next, IReadOnlyList<KeyMember> members)

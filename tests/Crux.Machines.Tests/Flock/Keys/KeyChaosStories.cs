@@ -244,7 +244,7 @@ public sealed class KeyChaosStories
             var secret = new byte[32];
             _random.Fill(secret);
             var before = node.Machine.Keys.Generation;
-            if (!Place("replace the secret", OrderKind.ReplaceSecret, node.Machine.OfferSecret(_flock.Now, secret)!, node))
+            if (!Place("replace the secret", OrderKind.ReplaceSecret, node.Machine.OfferSecret(_flock.Now, secret)!.Payload.ToArray(), node))
                 return;
             Check(() => IsWhole() && node.Machine.Keys.Generation > before, "secret replaced");
             _secret = secret;

@@ -219,7 +219,7 @@ public sealed class KeyStories
     {
         var flock = Keyed(6, 14, 0.05);
         byte[] secret = [.. Enumerable.Repeat((byte)99, 32)];
-        Assert.Null(flock.Place(_leader!, flock.Order(_leader!, OrderKind.ReplaceSecret, _leader!.Machine.OfferSecret(flock.Now, secret))));
+        Assert.Null(flock.Place(_leader!, flock.Order(_leader!, OrderKind.ReplaceSecret, _leader!.Machine.OfferSecret(flock.Now, secret)!.Payload.ToArray())));
         Assert.True(RunUntil(flock, () => flock.Living.All(node => node.Machine.Keys.Generation == 2)), Describe(flock));
         flock.Run(TimeSpan.FromSeconds(70));
         var old = flock.Start(50);

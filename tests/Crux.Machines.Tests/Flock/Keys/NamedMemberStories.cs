@@ -80,7 +80,8 @@ public sealed class NamedMemberStories
         Assert.True(flock.RunUntil(flock.IsAtOne, SealedFlock.Patience), SealedFlock.Describe(flock));
         SealedFlock.Place(flock, flock.Living.First(), OrderKind.Revoke, OrderNodes.Write([first[2].Id]));
         var staying = flock.Living.Where(node => node.Id != first[2].Id).ToList();
-        Assert.True(flock.RunUntil(() => flock.IsAtOne(staying) && staying.TrueForAll(node => node.Machine.Keys is { Next: 0, Generation: > 2 }), SealedFlock.Patience), SealedFlock.Describe(flock));
+        Assert.True(flock.RunUntil(() => flock.IsAtOne(staying) && staying.TrueForAll(node => node.Machine.Keys is { Next: 0, Generation: > 1, IsOutdated: false }), SealedFlock.Patience), SealedFlock.Describe(flock));
+        SealedFlock.AssertShutOut(flock, flock.Living.Except(staying).Single());
     }
 
     /// <summary>Its revocation is forgotten by then, and the roll still names it.</summary>

@@ -115,7 +115,7 @@ public sealed class ReplacedSecretStories
     private static void Replace(TestFlock flock, byte[] secret)
     {
         var leader = SealedFlock.LeaderOf(flock);
-        SealedFlock.Place(flock, leader, OrderKind.ReplaceSecret, leader.Machine.OfferSecret(flock.Now, secret)!);
+        SealedFlock.Place(flock, leader, OrderKind.ReplaceSecret, leader.Machine.OfferSecret(flock.Now, secret)!.Payload.ToArray());
     }
 
     private static void AssertOpensTo(TestFlock flock, byte[] secret)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Crux.Machines.Flock.Keys;
 
 namespace Crux.Machines.Tests.Flock.Keys;
@@ -14,7 +15,7 @@ public sealed class RotationTests
     private Instant _now = new(TimeSpan.TicksPerHour);
     private KeyNotice? _notice;
     private ulong _ordered;
-    private uint? _outdated;
+    private ImmutableArray<ulong> _outdating = [];
     private Fence _fence = Mine;
 
     public RotationTests()
@@ -100,7 +101,7 @@ public sealed class RotationTests
         _ordered = 5;
         Assert.True(Step());
         Hold(1, 2, 3);
-        (_ordered, _outdated) = (6, 2);
+        (_ordered, _outdating) = (6, [66]);
         Assert.True(Step());
         Assert.Equal((6ul, 1u, 3u), (_notice!.Order, _notice.Active.Number, _notice.Next.Number));
         Assert.False(Step());
@@ -108,6 +109,26 @@ public sealed class RotationTests
         Assert.True(Step());
         Assert.Equal((3u, 0u), (_notice.Active.Number, _notice.Next.Number));
         Assert.False(Step());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_order_that_the_leader_lacks_is_not_asked_of_others_and_outdates_the_keys_when_it_comes(bool isNewLeader)
+    {
+        _outdating = [55, 66];
+        First();
+        Hold(1, 2, 3);
+        Assert.True(Step());
+        _outdating = [66];
+        if (isNewLeader)
+            Succeed();
+        Assert.True(Step());
+        Assert.Equal((66ul, 1u, 0u), (_notice!.Heeded.Single(), _notice.Active.Number, _notice.Next.Number));
+        Assert.False(Step());
+        _outdating = [55, 66];
+        Assert.True(Step());
+        Assert.Equal((2, 2u), (_notice.Heeded.Length, _notice.Next.Number));
     }
 
     [Fact]
@@ -204,7 +225,7 @@ public sealed class RotationTests
 
     private bool Step(bool isSettled = true)
     {
-        if (_rotation.Decide(_now, _fence, _notice, _ring, _ordered, _outdated, isSettled, () => _members) is not { } word)
+        if (_rotation.Decide(_now, _fence, _notice, _ring, _ordered, _outdating, isSettled, () => _members) is not { } word)
             return false;
         _notice = word.Signed(_signer);
         return true;

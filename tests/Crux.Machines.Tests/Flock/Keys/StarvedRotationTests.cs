@@ -41,7 +41,7 @@ public sealed class StarvedRotationTests
         var members = flock.Living.ToList();
         var thief = flock.Start(50);
         flock.Run(TimeSpan.FromSeconds(5));
-        SealedFlock.Place(flock, leader, OrderKind.ReplaceSecret, leader.Machine.OfferSecret(flock.Now, [.. Enumerable.Repeat((byte)99, 32)])!);
+        SealedFlock.Place(flock, leader, OrderKind.ReplaceSecret, leader.Machine.OfferSecret(flock.Now, [.. Enumerable.Repeat((byte)99, 32)])!.Payload.ToArray());
 
         Assert.True(IsDoneUnder(flock, members, thief, [(byte)MessageKind.KeyWant, 0, 0, 0], TimeSpan.FromMicroseconds(200)), SealedFlock.Describe(flock));
     }
