@@ -8,8 +8,8 @@ internal static class Rotation
 {
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Waits until a generation above <paramref name="before"/> is in use here, and tells how it goes; the last answer, done or not.</summary>
-    public static async Task<GetKeysReply> FollowAsync(CommandRun run, NodeConnection node, uint before, CancellationToken cancellationToken)
+    /// <summary>Waits until the keys here are as <paramref name="isOver"/> wants them, and tells how it goes; the last answer, done or not.</summary>
+    public static async Task<GetKeysReply> FollowAsync(CommandRun run, NodeConnection node, Func<GetKeysReply, bool> isOver, CancellationToken cancellationToken)
     {
         var told = "";
         // What was asked before took its part of the command's time.
@@ -17,7 +17,7 @@ internal static class Rotation
         while (true)
         {
             var keys = await node.Operator.GetKeysAsync(new GetKeysRequest(), node.Within(cancellationToken));
-            if (keys.Generation > before || DateTime.UtcNow > until)
+            if (isOver(keys) || DateTime.UtcNow > until)
                 return keys;
             var text = keys.Next == 0 ? "Waiting for the leader to begin."
                 : keys.Needed == 0 ? $"Generation {keys.Next} is made; the leader counts who holds it."
@@ -29,15 +29,18 @@ internal static class Rotation
     }
 
     /// <summary>Says what came of it; the exit code.</summary>
-    public static int Tell(CommandRun run, GetKeysReply keys, uint before)
+    public static int Tell(CommandRun run, GetKeysReply keys, bool isDone)
     {
-        if (keys.Generation > before)
+        if (isDone)
             return ExitCode.Ok;
         run.Warn(keys.Missing.Count > 0
             ? $"Not done: these members don't hold generation {keys.Next} yet: {string.Join(", ", keys.Missing)}. It goes on by itself; to go on without them: crux key rotate --exclude NODE."
             : "Not done yet; it goes on by itself. See 'crux key show'.");
         return ExitCode.No;
     }
+
+    /// <summary>A secret's tag, for people.</summary>
+    public static string Hex(uint secretTag) => $"{secretTag:x4}";
 
     /// <summary>How the keys are, for people.</summary>
     public static string Describe(GetKeysReply keys) => keys.Generation == 0

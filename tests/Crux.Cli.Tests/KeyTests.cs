@@ -13,7 +13,9 @@ public sealed class KeyTests
     public async Task The_keys_are_shown_by_number_and_age_and_never_themselves()
     {
         await using var node = await StaticNode.StartAsync();
-        Assert.Equal("in use  generation 3, 1h 54m old, epoch 171\n", (await node.RunAsync("key", "show")).Out);
+        Assert.Equal("in use  generation 3, 1h 54m old, epoch 171\nsecret  tag 07a1\n", (await node.RunAsync("key", "show")).Out);
+        node.Keys.Now = node.Keys.Now with { IsOutdated = true };
+        Assert.Contains("due     other keys", (await node.RunAsync("key", "show")).Out, StringComparison.Ordinal);
         node.Keys.Now = node.Keys.Now with { Next = 4, Holding = 2, Needed = 3, Missing = [NetAddress.V4(0x0A00_0003, 23123)] };
         Assert.Contains("coming  generation 4: 2 of 3 members hold it", (await node.RunAsync("key", "show")).Out, StringComparison.Ordinal);
         node.Keys.Now = new KeyReport { Refused = "The operator has not approved this node: run 'crux node approve X'." };
@@ -62,7 +64,7 @@ public sealed class KeyTests
     [Fact]
     public async Task A_replaced_secret_is_in_the_new_flock_file_and_nowhere_else()
     {
-        await using var node = await StaticNode.StartAsync(it => it.Desk.OnOrder = it.Keys.Rotate);
+        await using var node = await StaticNode.StartAsync(it => it.Desk.OnOrder = it.Keys.ReplaceSecret);
         using var folder = new TemporaryFolder();
         var key = node.WriteKey();
         var run = await node.RunAsync("secret", "replace", "--out", folder.At("new.flock"), "--operator-key", key);
@@ -79,13 +81,21 @@ public sealed class KeyTests
     }
 
     [Fact]
-    public async Task Keys_that_were_on_their_way_do_not_close_the_flock_to_the_old_file()
+    public async Task New_keys_without_the_new_secret_are_not_taken_for_the_end_of_the_old_file()
     {
-        await using var node = await StaticNode.StartAsync(it =>
-        {
-            it.Keys.Now = it.Keys.Now with { Next = 4 };
-            it.Desk.OnOrder = () => it.Keys.Now = it.Keys.Now with { Generation = 4, Next = 5 };
-        });
+        await using var node = await StaticNode.StartAsync(it => it.Desk.OnOrder = it.Keys.Rotate);
+        using var folder = new TemporaryFolder();
+        var run = await node.RunAsync("secret", "replace", "--out", folder.At("new.flock"), "--operator-key", node.WriteKey());
+        Assert.Equal(ExitCode.No, run.Code);
+        Assert.Contains("The old file may still let machines in", run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(5, false)]
+    [InlineData(0, true)]
+    public async Task Keys_of_a_leader_that_had_not_heard_the_order_do_not_close_the_flock_to_the_old_file(uint next, bool isOutdated)
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Desk.OnOrder = () => it.Keys.Now = it.Keys.Now with { Generation = 4, Next = next, IsOutdated = isOutdated });
         using var folder = new TemporaryFolder();
         var run = await node.RunAsync("secret", "replace", "--out", folder.At("new.flock"), "--operator-key", node.WriteKey(), "--timeout", "2s", "--json");
         Assert.Equal((ExitCode.No, false), (run.Code, run.Json.GetProperty("done").GetBoolean()));

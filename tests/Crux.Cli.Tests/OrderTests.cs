@@ -89,7 +89,7 @@ public sealed class OrderTests
         await using var node = await StaticNode.StartAsync(it =>
         {
             it.View.Start(view => view with { Members = view.Members.SetItem(2, view.Members[2] with { Status = MemberStatus.Unreachable }) });
-            it.Desk.OnOrder = it.Keys.Rotate;
+            it.Desk.OnOrder = it.Keys.ReplaceSecret;
         });
         string[] command = ["secret", "replace", "--out", folder.At("new.flock"), "--operator-key", node.WriteKey()];
         var asked = await node.RunAsync(command);

@@ -68,23 +68,27 @@ internal static class KeyCommand
         GetKeysReply keys;
         try
         {
-            keys = await Rotation.FollowAsync(run, node, before.Generation, cancellationToken);
+            keys = await Rotation.FollowAsync(run, node, now => now.Generation > before.Generation, cancellationToken);
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
             throw new Failure(ExitCode.Interrupted, $"Order {order.Sequence} is taken, and the new keys come all the same. Follow them with 'crux key show'.");
         }
         Answer(run, keys);
-        return Rotation.Tell(run, keys, before.Generation);
+        return Rotation.Tell(run, keys, keys.Generation > before.Generation);
     }
 
     private static void Answer(CommandRun run, GetKeysReply keys) => run.Answer(
         () => new KeysJson(
-            keys.Generation, keys.Epoch, keys.Age.ToTimeSpan().TotalSeconds, keys.Next, keys.Holding, keys.Needed, [.. keys.Missing], keys.Refused.Length > 0 ? keys.Refused : null),
+            keys.Generation, keys.Epoch, keys.Age.ToTimeSpan().TotalSeconds, keys.Outdated, Rotation.Hex(keys.SecretTag),
+            keys.Next, keys.Holding, keys.Needed, [.. keys.Missing], keys.Refused.Length > 0 ? keys.Refused : null),
         terminal =>
         {
             terminal.Out.WriteLine($"{new Cell("in use", Tone.Strong).For(terminal)}  {Rotation.Describe(keys)}");
             if (keys.Next > 0)
                 terminal.Out.WriteLine($"{new Cell("coming", Tone.Strong).For(terminal)}  generation {keys.Next}: {keys.Holding} of {keys.Needed} members hold it");
+            if (keys.Outdated)
+                terminal.Out.WriteLine($"{new Cell("due", Tone.Strong).For(terminal)}     other keys, after a revocation, a new secret or an absence; they take an elected leader, see 'crux leader'");
+            terminal.Out.WriteLine($"{new Cell("secret", Tone.Strong).For(terminal)}  tag {Rotation.Hex(keys.SecretTag)}");
         });
 }

@@ -39,7 +39,6 @@ internal static class SecretReplaceCommand
                 + "See 'crux members'; wait until all are back, or run it again with --yes.");
         }
         var authority = await node.Operator.GetAuthorityAsync(new GetAuthorityRequest(), node.Within(cancellationToken));
-        var before = await node.Operator.GetKeysAsync(new GetKeysRequest(), node.Within(cancellationToken));
         var flock = FlockFile.Create(authority.OperatorKey.Span);
         // Offered first, and written before it is ordered: a secret that only the flock knows would lock new machines out.
         var offer = await node.Operator.OfferSecretAsync(new OfferSecretRequest { Secret = ByteString.CopyFrom(flock.Secret.Span) }, node.Within(cancellationToken));
@@ -47,20 +46,29 @@ internal static class SecretReplaceCommand
         using var file = new OrderedFile(run.Terminal);
         file.IsAt(path);
         await OperatorOrders.GiveAsync(node, keyPath, OrderKind.ReplaceSecret, offer.Payload.Memory, cancellationToken, file);
-        // Keys that were on their way before don't carry the new secret: it comes with those after them.
-        var last = Math.Max(before.Generation, before.Next);
-        var keys = await Rotation.FollowAsync(run, node, last, cancellationToken);
-        var isDone = keys.Generation > last;
+        // Not by the generation's number: a leader that has not heard of the order makes keys as well.
+        var keys = await Rotation.FollowAsync(run, node, now => now.SecretTag == offer.SecretTag || HasPassedOver(now), cancellationToken);
+        var (isDone, tag) = (keys.SecretTag == offer.SecretTag, Rotation.Hex(offer.SecretTag));
+        if (!isDone && HasPassedOver(keys))
+        {
+            file.IsTold();
+            throw new Failure(ExitCode.No, $"The secret in {path} is not the flock's: the order reached the leader too late, as from a node that was cut off, or another one replaced it. "
+                + "The old file may still let machines in. Run it again, with another --out.");
+        }
         run.Answer(
-            () => new SecretReplacedJson(path, flock.Fingerprint, keys.Generation, isDone),
+            () => new SecretReplacedJson(path, flock.Fingerprint, tag, keys.Generation, isDone),
             terminal =>
             {
                 terminal.Out.WriteLine($"{new Cell(path, Tone.Strong).For(terminal)}");
-                Paragraph.Write(terminal.Out, terminal, new Cell(" "), $"for new machines (fingerprint {flock.Fingerprint}). {(isDone ? "The old file lets nobody in any more." : "The old file is closed once every member holds the new keys.")}");
+                Paragraph.Write(terminal.Out, terminal, new Cell(" "), $"for new machines (fingerprint {flock.Fingerprint}). "
+                    + (isDone ? "The old file lets nobody in any more." : $"The old file is closed once 'crux key show' says secret tag {tag}; if new keys come without it, run this again."));
             });
         file.IsTold();
-        return Rotation.Tell(run, keys, last);
+        return Rotation.Tell(run, keys, isDone);
     }
+
+    // The leader has answered the order, and no other keys are to come.
+    private static bool HasPassedOver(GetKeysReply keys) => keys is { Generation: > 0, Next: 0, Outdated: false };
 
     private static void Write(FlockFile flock, string path)
     {
