@@ -16,6 +16,8 @@ public sealed class KeyTests
         Assert.Equal("in use  generation 3, 1h 54m old, epoch 171\nsecret  tag 07a1\n", (await node.RunAsync("key", "show")).Out);
         node.Keys.Now = node.Keys.Now with { IsOutdated = true };
         Assert.Contains("due     other keys", (await node.RunAsync("key", "show")).Out, StringComparison.Ordinal);
+        node.Keys.Now = node.Keys.Now with { Next = 4 };
+        Assert.Contains("coming  generation 4: the leader counts who holds it", (await node.RunAsync("key", "show")).Out, StringComparison.Ordinal);
         node.Keys.Now = node.Keys.Now with { Next = 4, Holding = 2, Needed = 3, Missing = [NetAddress.V4(0x0A00_0003, 23123)] };
         Assert.Contains("coming  generation 4: 2 of 3 members hold it", (await node.RunAsync("key", "show")).Out, StringComparison.Ordinal);
         node.Keys.Now = new KeyReport { Refused = "The operator has not approved this node: run 'crux node approve X'." };

@@ -85,8 +85,9 @@ internal static class KeyCommand
         terminal =>
         {
             terminal.Out.WriteLine($"{new Cell("in use", Tone.Strong).For(terminal)}  {Rotation.Describe(keys)}");
+            var holders = keys.Needed == 0 ? "the leader counts who holds it" : $"{keys.Holding} of {keys.Needed} members hold it";
             if (keys.Next > 0)
-                terminal.Out.WriteLine($"{new Cell("coming", Tone.Strong).For(terminal)}  generation {keys.Next}: {keys.Holding} of {keys.Needed} members hold it");
+                terminal.Out.WriteLine($"{new Cell("coming", Tone.Strong).For(terminal)}  generation {keys.Next}: {holders}");
             if (keys.Outdated)
                 terminal.Out.WriteLine($"{new Cell("due", Tone.Strong).For(terminal)}     other keys, after a revocation, a new secret or an absence; they take an elected leader, see 'crux leader'");
             terminal.Out.WriteLine($"{new Cell("secret", Tone.Strong).For(terminal)}  tag {Rotation.Hex(keys.SecretTag)}");
