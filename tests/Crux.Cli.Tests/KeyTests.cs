@@ -232,7 +232,7 @@ public sealed class KeyTests
     [Fact]
     public async Task A_node_that_knows_that_it_was_revoked_says_so()
     {
-        await using var node = await StaticNode.StartAsync(it => it.Keys.Now = it.Keys.Now with { ShutOut = [new(StaticNode.Id(1), 1795, true)] });
+        await using var node = await StaticNode.StartAsync(it => it.Keys.Now = it.Keys.Now with { IsOutdated = true, ShutOut = [new(StaticNode.Id(1), 1795, true)] });
         foreach (var word in new[] { "status", "doctor" })
         {
             var run = await node.RunAsync(word);
@@ -240,6 +240,9 @@ public sealed class KeyTests
             Assert.Contains("The operator has revoked this node, by order 1795", run.Out, StringComparison.Ordinal);
         }
         Assert.True((await node.RunAsync("status", "--json")).Json.GetProperty("outside").GetBoolean());
+        var keys = (await node.RunAsync("key", "show")).Out;
+        Assert.Contains("The operator has revoked this node", keys, StringComparison.Ordinal);
+        Assert.DoesNotContain("other keys", keys, StringComparison.Ordinal);
     }
 
     [Fact]

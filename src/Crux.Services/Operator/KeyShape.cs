@@ -8,21 +8,23 @@ namespace Crux.Services.Operator;
 /// <summary>The flock's keys as <c>crux</c> is told of them.</summary>
 internal static class KeyShape
 {
-    public static GetKeysReply Of(KeyReport held, GroupChronicle chronicle)
+    public static GetKeysReply Of(KeyReport held, NodeFacts self, GroupChronicle chronicle)
     {
+        // No keys are due to a node that is shut out, though it has heard of them.
+        var shutOut = Doctor.OfShutOut(held, self);
         var reply = new GetKeysReply
         {
             Generation = held.Generation,
             Epoch = (ulong)held.Epoch,
             Age = Duration.FromTimeSpan(held.Age),
-            Outdated = held.IsOutdated,
+            Outdated = held.IsOutdated && shutOut is null,
             SecretTag = held.SecretTag,
             Next = held.Next,
             Holding = (uint)held.Holding,
             Needed = (uint)held.Needed,
             NeedsApproval = held.NeedsApproval,
             MembersNamed = held.KnowsMembers,
-            Refused = held.Refused ?? "",
+            Refused = held.Refused ?? (shutOut is null ? "" : $"{shutOut.What} {shutOut.Remedy}"),
         };
         chronicle.NoteAskers(held.Pending);
         reply.Missing.Add(held.Missing.Select(address => address.ToString()));

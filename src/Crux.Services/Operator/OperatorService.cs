@@ -282,7 +282,7 @@ internal sealed class OperatorService(
     }
 
     public override async Task<GetKeysReply> GetKeys(GetKeysRequest request, ServerCallContext context) =>
-        KeyShape.Of(await AtDesk(keys.ReadAsync(context.CancellationToken)), chronicle);
+        KeyShape.Of(await AtDesk(keys.ReadAsync(context.CancellationToken)), node, chronicle);
 
     public override async Task<OfferSecretReply> OfferSecret(OfferSecretRequest request, ServerCallContext context)
     {
