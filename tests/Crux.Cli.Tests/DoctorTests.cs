@@ -68,6 +68,18 @@ public sealed class DoctorTests
     }
 
     [Fact]
+    public async Task Each_thing_that_holds_by_a_former_operator_is_told_with_its_own_remedy()
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = FlockStanding.None with { Disowned = new(11, 12, [StaticNode.Id(2), StaticNode.Id(3)]) });
+        var remedies = (await node.RunAsync("doctor", "--json")).Json.GetProperty("findings").EnumerateArray()
+            .Where(finding => finding.GetProperty("code").GetString() == "former-operator").Select(finding => finding.GetProperty("remedy").GetString());
+        Assert.Collection(remedies,
+            remedy => Assert.Contains("crux trust rules", remedy, StringComparison.Ordinal),
+            remedy => Assert.Contains("crux node admission", remedy, StringComparison.Ordinal),
+            remedy => Assert.Contains($"crux node approve {StaticNode.Id(2)}", remedy, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Who_was_replaced_at_its_address_is_not_said_to_be_well_for_its_successor()
     {
         await using var node = await StaticNode.StartAsync();

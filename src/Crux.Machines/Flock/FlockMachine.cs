@@ -169,6 +169,9 @@ public sealed partial class FlockMachine : IDisposable
     /// <summary>The operator's orders that this node remembers, oldest first: a copy.</summary>
     public IReadOnlyList<OperatorOrder> RememberedOrders => [.. _orders.Orders];
 
+    /// <summary>What holds here by former operators' orders, and not everywhere.</summary>
+    public DisownedOrders Disowned => DisownedOrders.Of(_orders, _state.Admission);
+
     /// <summary>From where datagrams came that could not be used, the last heard first.</summary>
     public IReadOnlyList<UnreadSource> Unread => _unread.Sources;
 

@@ -10,21 +10,6 @@ public static class RuleHistory
     public static IReadOnlyList<OperatorOrder> FindOverruled(IEnumerable<OperatorOrder> orders) =>
         [.. orders.Where(order => order.Kind == OrderKind.Rules).GroupBy(order => order.Lineage).SelectMany(FindOverruledInOneFlock)];
 
-    /// <summary>
-    /// The newest order about rules, where its signer may give none any more and the root key did not uphold it: it came here before the word of that did, and
-    /// the members to which it came later have refused it. Null otherwise.
-    /// </summary>
-    /// <param name="remembered">A node's orders, the lowest sequence first.</param>
-    /// <param name="roster">Who may give orders.</param>
-    public static OperatorOrder? FindDisowned(IReadOnlyList<OperatorOrder> remembered, OperatorRoster roster)
-    {
-        ArgumentNullException.ThrowIfNull(roster);
-        return remembered.LastOrDefault(order => order.Kind == OrderKind.Rules) is { } newest && roster.RoleOf(newest) < OperatorRoster.RoleFor(newest)
-            && !remembered.Any(order => order.Kind == OrderKind.Uphold && UpheldOrders.Read(order.Payload.Span).Contains(newest.Digest))
-            ? newest
-            : null;
-    }
-
     private static IEnumerable<OperatorOrder> FindOverruledInOneFlock(IEnumerable<OperatorOrder> orders)
     {
         var changes = new List<(OperatorOrder Order, ulong Set, RuleOrder Terms)>();

@@ -2,7 +2,6 @@ using Crux.Machines.Flock.Attributes;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Durable;
 using Crux.Machines.Flock.Events;
-using Crux.Machines.Trust;
 using Crux.Services.Operator;
 
 namespace Crux.Node.Flock;
@@ -48,7 +47,7 @@ internal sealed class FlockOrderDesk(FlockDriver flock) : IOrderDesk
             Evicted = flock.WhyEvicted,
             NotWritten = flock.NotWritten,
             Election = machine.Election,
-            DisownedRules = RuleHistory.FindDisowned(orders, machine.Authority.Roster),
+            Disowned = machine.Disowned,
             RosterSequence = orders.LastOrDefault(order => order.Kind == OrderKind.Operators)?.Sequence ?? 0,
             RulesSequence = orders.LastOrDefault(order => order.Kind == OrderKind.Rules)?.Sequence ?? 0,
         };

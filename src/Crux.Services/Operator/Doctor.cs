@@ -35,7 +35,7 @@ internal static class Doctor
         }
         foreach (var problem in standing.NotWritten)
             yield return new("not-written", true, problem, "Make room on that disk ('df'), or mend it; it is tried again every few seconds. Until then this node can't take new keys or vote.");
-        if (OfRules(standing) is { } disowned)
+        foreach (var disowned in FormerOperator.Of(standing.Disowned))
             yield return disowned;
         // Who is kept out sees nobody vote, and that says nothing of the voters.
         var isKeptOut = WhyOutside(standing, keys, node) is not null;
@@ -98,13 +98,6 @@ internal static class Doctor
         ? new("shut-out", true,
             $"The operator has {(order.IsRevoked ? "revoked" : "shut out")} this node, by order {Number(order)}: no member takes anything from it any more, and what it shows of them is old.",
             $"If that was meant, switch it off. If not, on a member: 'crux node approve {node.Id}'.")
-        : null;
-
-    /// <summary>What to say where a former operator's rules hold at this node; null where they don't.</summary>
-    public static Finding? OfRules(FlockStanding standing) => standing.DisownedRules is { } order
-        ? new("former-operator", true,
-            $"The rules here are by order {order.Sequence.ToString(CultureInfo.InvariantCulture)}, which came when its operator was already taken back elsewhere: other members may have other rules.",
-            "Compare 'crux trust rules' here and there, and see 'crux audit'. Then change the rules on this node, be it only to drop what that order added: what you leave holds everywhere.")
         : null;
 
     /// <summary>The node that was at an address when it was last in view, where it was shut out and nobody else is there now; null otherwise.</summary>

@@ -34,8 +34,8 @@ public sealed record FlockStanding(
     /// <summary>Whether this node has lost the flock's elected leader, and the voters that could elect another.</summary>
     public bool LacksMajority => Election is { UnledSince: not null } election && (election.LacksMajority || election.Voters.IsEmpty);
 
-    /// <summary>The order of a former operator by which the rules hold here, and not everywhere; null where there is none.</summary>
-    public OperatorOrder? DisownedRules { get; init; }
+    /// <summary>What holds here by former operators' orders, and not everywhere.</summary>
+    public DisownedOrders Disowned { get; init; } = DisownedOrders.None;
 
     /// <summary>The sequence of the newest order about operators; 0 where there is none.</summary>
     public ulong RosterSequence { get; init; }

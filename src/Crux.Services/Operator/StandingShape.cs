@@ -63,7 +63,7 @@ internal static class StandingShape
             yield return $"{clone.Text} See 'crux doctor'.";
         foreach (var problem in standing.NotWritten)
             yield return $"{problem} See 'crux doctor'.";
-        if (Doctor.OfRules(standing) is { } disowned)
+        foreach (var disowned in FormerOperator.Of(standing.Disowned))
             yield return $"{disowned.What} See 'crux doctor'.";
         foreach (var foreigner in standing.ForeignersIn(view))
             yield return $"Another flock of the same secret is near, at {foreigner.At}: {foreigner.Bloc}/{foreigner.Flock}{(foreigner.Uuid == 0 ? "" : $", sealed as {foreigner.Uuid}")}. See 'crux doctor'.";

@@ -8,7 +8,6 @@ namespace Crux.Machines.Tests.Trust;
 public sealed class RuleHistoryTests : IDisposable
 {
     private readonly P256NodeSigner _root = new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
-    private readonly P256NodeSigner _alice = new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
 
     private FlockAuthority Flock => new("hall", "mill", 7, 0, _root.PublicKey);
 
@@ -38,30 +37,12 @@ public sealed class RuleHistoryTests : IDisposable
         Assert.Empty(RuleHistory.FindOverruled([first.Order, elsewhere.Order, Change(30, missed.Set, "shop").Order]));
     }
 
-    [Fact]
-    public void A_former_operators_rules_are_disowned_until_they_are_upheld_or_replaced()
-    {
-        var hers = Change(10, RuleSet.Empty, "web", _alice);
-        var upheld = OperatorOrder.Sign(OrderKind.Uphold, Flock, 11, 11, UpheldOrders.Write([hers.Order]), _root);
-        Assert.Null(RuleHistory.FindDisowned([hers.Order], With(OperatorRole.Trust)));
-        Assert.Same(hers.Order, RuleHistory.FindDisowned([hers.Order], With(OperatorRole.Operate)));
-        Assert.Same(hers.Order, RuleHistory.FindDisowned([hers.Order], OperatorRoster.Empty));
-        Assert.Null(RuleHistory.FindDisowned([hers.Order, upheld], OperatorRoster.Empty));
-        Assert.Null(RuleHistory.FindDisowned([hers.Order, Change(12, hers.Set, "shop").Order], OperatorRoster.Empty));
+    public void Dispose() => _root.Dispose();
 
-        OperatorRoster With(OperatorRole role) => OperatorRoster.Empty.With(new("alice", OperatorRoster.KeyOf(hers.Order.SignerKey.Span), role), out _)!;
-    }
-
-    public void Dispose()
-    {
-        _root.Dispose();
-        _alice.Dispose();
-    }
-
-    private (OperatorOrder Order, RuleSet Set) Change(ulong sequence, RuleSet before, string caller, P256NodeSigner? signer = null, FlockAuthority? flock = null)
+    private (OperatorOrder Order, RuleSet Set) Change(ulong sequence, RuleSet before, string caller, FlockAuthority? flock = null)
     {
         RuleChange[] changes = [RuleChange.Add(new(TrustEffect.Allow, new("mill", caller), new("mill", "galumph2"), []))];
         var after = before.With(changes, out _)!;
-        return (OperatorOrder.Sign(OrderKind.Rules, flock ?? Flock, sequence, sequence, RuleOrder.Write(before, after, changes), signer ?? _root), after);
+        return (OperatorOrder.Sign(OrderKind.Rules, flock ?? Flock, sequence, sequence, RuleOrder.Write(before, after, changes), _root), after);
     }
 }

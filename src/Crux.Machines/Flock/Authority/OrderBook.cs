@@ -67,6 +67,9 @@ internal sealed class OrderBook
     /// <summary>The orders remembered, oldest first.</summary>
     public IReadOnlyList<OperatorOrder> Orders => _orders;
 
+    /// <summary>Those of them that every member takes: not what an operator ordered as it was being taken back.</summary>
+    public IEnumerable<OperatorOrder> Standing => _orders.Where(IsByRight);
+
     /// <summary>Who may give orders beside the root key.</summary>
     public OperatorRoster Roster { get; private set; } = OperatorRoster.Empty;
 

@@ -165,7 +165,7 @@ internal sealed class OrderExchange(FlockState state, Mail mail, OrderBook book,
                 continue;
             if (_names.Contains(OrderBook.NameOf(order)))
                 held++;
-            else if (book.MayBeNews(order, floor) && _answers.TryTake(state.Now))
+            else if (book.IsByRight(order) && book.MayBeNews(order, floor) && _answers.TryTake(state.Now))
                 Send(peer.Record, order);
         }
         return held;
@@ -217,9 +217,14 @@ internal sealed class OrderExchange(FlockState state, Mail mail, OrderBook book,
         var message = mail.Write(MessageKind.Orders);
         message.Byte(what);
         message.UInt64(book.Floor);
-        message.Byte((byte)book.Orders.Count);
-        foreach (var order in book.Orders)
+        // Who has to refuse one that is named would never have them all.
+        var count = message.Next(1);
+        count[0] = 0;
+        foreach (var order in book.Standing)
+        {
             message.UInt64(OrderBook.NameOf(order));
+            count[0]++;
+        }
         mail.Send(peer, message);
     }
 

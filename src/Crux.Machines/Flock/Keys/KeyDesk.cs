@@ -51,7 +51,7 @@ internal sealed class KeyDesk
     public KeyDesk(FlockState state, Mail mail, KeyOrders orders)
     {
         (_state, _orders, _foundry, _choice) = (state, orders, new Foundry(state, orders), new NoticeChoice(state));
-        (_courier, _news, _rotation) = (new KeyCourier(state, mail, orders), new KeyNews(state, mail), new Rotation(number => _foundry.Make(number, Notice), orders.Knows));
+        (_courier, _news, _rotation) = (new KeyCourier(state, mail, orders), new KeyNews(state, mail), new Rotation(number => _foundry.Make(number, Notice), orders.Stands));
         (_proofs, _deadEnd) = (new KeyProofs(state, mail, _rotation), new DeadEnd(state, orders, _courier));
         orders.Answered = () => Notice?.Order ?? 0;
         var fileTag = default(ushort?);

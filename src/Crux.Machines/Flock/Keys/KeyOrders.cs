@@ -3,7 +3,7 @@ using Crux.Machines.Flock.Authority;
 
 namespace Crux.Machines.Flock.Keys;
 
-/// <summary>What the operator orders about keys and admission.</summary>
+/// <summary>What the operator orders about keys and admission. Keys go by the standing orders alone: who leads may be the only one to have another.</summary>
 internal sealed class KeyOrders
 {
     private readonly FlockState _state;
@@ -30,20 +30,19 @@ internal sealed class KeyOrders
     /// The join key that is to replace the flock file's with the next generation; null where none is. Read from the order each time: whoever leads
     /// may know that from its disk alone. The generation that opens it is forgotten a minute after the one that brings it is in use.
     /// </summary>
-    public byte[]? OfferedJoinKey => _book.Latest(OrderKind.ReplaceSecret) is { } order ? SecretOffer.Open(_state.Gate.Ring, order.Payload.Span, _state.Ciphers) : null;
+    public byte[]? OfferedJoinKey => LastSecret is { } order ? SecretOffer.Open(_state.Gate.Ring, order.Payload.Span, _state.Ciphers) : null;
 
     /// <summary>
     /// The orders, by name, after which no generation will do that was made or granted without knowing them: who is shut out by them may have that.
-    /// Not those of former operators, which newcomers never take.
     /// </summary>
     public ImmutableArray<ulong> Outdating
     {
         get
         {
-            var (secret, names) = (_book.Latest(OrderKind.ReplaceSecret), ImmutableArray<ulong>.Empty);
-            foreach (var order in _book.Orders)
+            var (secret, names) = (LastSecret, ImmutableArray<ulong>.Empty);
+            foreach (var order in _book.Standing)
             {
-                if ((order.Kind == OrderKind.Revoke || order == secret) && _book.IsByRight(order))
+                if (order.Kind == OrderKind.Revoke || order == secret)
                     names = names.Add(OrderBook.NameOf(order));
             }
             return names;
@@ -55,6 +54,8 @@ internal sealed class KeyOrders
 
     /// <summary>Grows with every order.</summary>
     public ulong Version => _book.Version;
+
+    private OperatorOrder? LastSecret => _book.Standing.LastOrDefault(order => order.Kind == OrderKind.ReplaceSecret);
 
     /// <summary>
     /// Does what the disk's orders say of admission once more: they are written apart from what came of them, and the power may have gone in
@@ -74,24 +75,14 @@ internal sealed class KeyOrders
     }
 
     /// <summary>The sequence of the last order that asks for a new generation; 0 for none.</summary>
-    public ulong LastAsking => _book.Orders.LastOrDefault(order => order.Kind is OrderKind.RotateKeys or OrderKind.ReplaceSecret or OrderKind.Revoke)?.Sequence ?? 0;
+    public ulong LastAsking => _book.Standing.LastOrDefault(order => order.Kind is OrderKind.RotateKeys or OrderKind.ReplaceSecret or OrderKind.Revoke)?.Sequence ?? 0;
 
     /// <summary>Whether this node knows the orders that a notice answers and heeds. Until it does, it may not know whom they shut out.</summary>
     public bool KnowsAllOf(KeyNotice notice) =>
-        Knows(notice.Order) && (notice.Heeded.IsEmpty || !notice.Heeded.Except(_book.Orders.Select(OrderBook.NameOf)).Any());
+        IsAmong(_book.Orders, notice.Order) && (notice.Heeded.IsEmpty || !notice.Heeded.Except(_book.Orders.Select(OrderBook.NameOf)).Any());
 
-    /// <summary>Whether this node knows the order with this sequence, or may have forgotten it.</summary>
-    public bool Knows(ulong sequence)
-    {
-        if (_book.MayHaveForgotten(sequence))
-            return true;
-        foreach (var order in _book.Orders)
-        {
-            if (order.Sequence == sequence)
-                return true;
-        }
-        return false;
-    }
+    /// <summary>Whether every member can come to know the order with this sequence, or may have forgotten it.</summary>
+    public bool Stands(ulong sequence) => IsAmong(_book.Standing, sequence);
 
     /// <summary>Whether a rotation need not wait for this member: the operator said so, or shut it out.</summary>
     public bool IsLeftOut(NodeId id)
@@ -101,6 +92,8 @@ internal sealed class KeyOrders
         for (var i = _book.Orders.Count - 1; i >= 0; i--)
         {
             var order = _book.Orders[i];
+            if (!_book.IsByRight(order))
+                continue;
             if (order.Kind is OrderKind.RotateKeys or OrderKind.Exclude && OrderNodes.Read(order.Payload.Span).Contains(id))
                 return true;
             // What was said of an earlier rotation counts for that one. Who misses the one that replaces the secret can't ask for it afterwards.
@@ -109,6 +102,8 @@ internal sealed class KeyOrders
         }
         return false;
     }
+
+    private bool IsAmong(IEnumerable<OperatorOrder> orders, ulong sequence) => _book.MayHaveForgotten(sequence) || orders.Any(order => order.Sequence == sequence);
 
     private static string? NeedsIds(OperatorOrder order, int least) =>
         (order.Payload.Length % NodeId.SizeBytes == 0 || OrderNodes.AreFirm(order.Payload.Span)) && order.Payload.Length >= least * NodeId.SizeBytes ? null : "The order names no node. Give the command again.";

@@ -7,7 +7,7 @@ namespace Crux.Machines.Flock.Keys;
 /// and only when every live member holds it does anybody seal with it. Everything that has to outlive the leader stands in the
 /// notices that all members hold, so the next leader goes on where this one ended.
 /// </summary>
-internal sealed class Rotation(Func<uint, Generation> mint, Func<ulong, bool> knowsOrder)
+internal sealed class Rotation(Func<uint, Generation> mint, Func<ulong, bool> orderStands)
 {
     /// <summary>How long a new leader asks what members hold before it speaks.</summary>
     public static readonly TimeSpan InquiryTime = TimeSpan.FromSeconds(2);
@@ -97,6 +97,9 @@ internal sealed class Rotation(Func<uint, Generation> mint, Func<ulong, bool> kn
         // Whoever waits for an order grants nothing, and this one is forgotten. Should it come again, it outdates these keys.
         if (outdating.Length < known.Heeded.Length)
             return known with { Revision = known.Revision + 1, Heeded = outdating };
+        // Or it is a former operator's, whose number may have hidden later orders: none counts as answered.
+        if (!orderStands(known.Order))
+            return known with { Revision = known.Revision + 1, Order = 0 };
         if (known.Next.IsNone || (known.Active.IsNone && !isSettled && now - _since < SettlePatience))
             return null;
         return AllHold(now, known.Next, members())
@@ -119,7 +122,7 @@ internal sealed class Rotation(Func<uint, Generation> mint, Func<ulong, bool> kn
         else
             heeded = [.. outdating.Intersect(known!.Heeded)];
         // What a notice of another flock answered is in no book here, nor an order whose operator was removed before this node heard of it; and whoever waits for an order grants nothing.
-        var answered = known is null ? ordered : known.Lineage != _lead.Lineage ? 0 : knowsOrder(known.Order) ? known.Order : Math.Min(ordered, known.Order);
+        var answered = known is null ? ordered : known.Lineage != _lead.Lineage ? 0 : orderStands(known.Order) ? known.Order : Math.Min(ordered, known.Order);
         return new KeyNotice(_lead.Lineage, _lead.Term, 1, answered, active, next) { Heeded = heeded };
     }
 
