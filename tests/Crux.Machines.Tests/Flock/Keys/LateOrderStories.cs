@@ -92,19 +92,12 @@ public sealed class LateOrderStories
     {
         var seeds = int.TryParse(Environment.GetEnvironmentVariable("CRUX_CHAOS_SEEDS"), out var asked) ? asked : Seeds;
         for (var seed = 1; seed <= seeds; seed++)
-        {
-            var chance = new Random(seed);
-            // Enough of them that the voters keep a majority without it.
-            var flock = SealedFlock.Of(5 + chance.Next(2), (ulong)seed);
-            var thief = chance.Next(2) == 0 ? SealedFlock.LeaderOf(flock) : SealedFlock.MemberOf(flock);
-            var nodes = flock.Nodes.Where(node => node != thief).ToArray();
-            OrderBeyondACut(flock, nodes.First(node => node.Machine.Fence is { IsMine: false }), OrderKind.Revoke, OrderNodes.Write([thief.Id]));
-            for (var left = 2 + chance.Next(6); left > 0; left--)
-                Mishaps.Strike(flock, nodes, chance);
-            Mishaps.End(flock, nodes);
-            AssertLeftOut(flock, thief, $"seed {seed}");
-        }
+            RevokeAmidMishaps(seed);
     }
+
+    /// <summary>Deaths and splits had left two voters, and one of them was the revoked node.</summary>
+    [Fact]
+    public void A_revocation_that_comes_late_and_takes_the_majority_is_followed_through_after_a_refounding() => Assert.True(RevokeAmidMishaps(196));
 
     /// <summary>Keys had come that were newer than the order, and <c>crux</c> took that for the end of the old flock file.</summary>
     [Theory]
@@ -121,6 +114,25 @@ public sealed class LateOrderStories
         cut.Island = 0;
         Assert.True(flock.RunUntil(() => cut.Machine.Keys is { IsOutdated: false, Next: 0 }, Mishaps.Patience), SealedFlock.Describe(flock));
         Assert.Equal((3u, counts), (cut.Machine.Keys.Generation, cut.Machine.Keys.SecretTag == offer.Tag));
+    }
+
+    // Tells whether the operator had to refound: only where one of two voters is the revoked node.
+    private static bool RevokeAmidMishaps(int seed)
+    {
+        var chance = new Random(seed);
+        var flock = SealedFlock.Of(5 + chance.Next(2), (ulong)seed);
+        var thief = chance.Next(2) == 0 ? SealedFlock.LeaderOf(flock) : SealedFlock.MemberOf(flock);
+        var nodes = flock.Nodes.Where(node => node != thief).ToArray();
+        OrderBeyondACut(flock, nodes.First(node => node.Machine.Fence is { IsMine: false }), OrderKind.Revoke, OrderNodes.Write([thief.Id]));
+        for (var left = 2 + chance.Next(6); left > 0; left--)
+            Mishaps.Strike(flock, nodes, chance);
+        Mishaps.End(flock, nodes);
+        var last = flock.RunUntil(() => Mishaps.AreWell(flock, nodes), Mishaps.Patience) ? null
+            : nodes.FirstOrDefault(node => node.Machine.Election.Voters is { Length: 2 } two && two.Any(voter => voter.Id == thief.Id));
+        if (last is not null)
+            SealedFlock.Place(flock, last, OrderKind.Refound, last.Machine.PlanRefounding(flock.Now).Terms!.ToPayload());
+        AssertLeftOut(flock, thief, $"seed {seed}");
+        return last is not null;
     }
 
     // And a rotation on this side, until its keys are in use.
