@@ -197,6 +197,16 @@ public sealed class DoctorTests
     }
 
     [Fact]
+    public async Task A_node_that_sees_enough_voters_and_no_leader_does_not_trust_its_own_list_of_them()
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = StaticDesk.Unled(here: 4, gone: 1) with { Ranges = StaticDesk.Crowded.Ranges });
+        var finding = (await node.RunAsync("doctor", "--json")).Json.GetProperty("findings")[0];
+        Assert.Equal("no-election", finding.GetProperty("code").GetString());
+        Assert.StartsWith("Run 'crux doctor' on each of the voters that 'crux leader' lists", finding.GetProperty("remedy").GetString(), StringComparison.Ordinal);
+        Assert.Contains("node4", (await node.RunAsync("leader")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_node_that_is_kept_out_is_told_why_and_neither_to_wait_nor_to_give_up_voters()
     {
         await using var node = await StaticNode.StartAsync(it =>

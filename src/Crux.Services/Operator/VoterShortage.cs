@@ -24,7 +24,8 @@ internal static class VoterShortage
         if (!election.LacksMajority)
         {
             return new("no-election", true, $"No leader is elected, though {election.VotersHere} of {election.Voters.Length} voters are here{(missing.Count == 0 ? "" : $" (not {Names(missing)})")}.",
-                "Look at their disks and at datagrams lost between them: 'journalctl -u fulcrum' there, 'crux status' for what was rejected or dropped.");
+                "Run 'crux doctor' on each of the voters that 'crux leader' lists: others may vote by now, and this node not have heard of it. "
+                + "Then look at their disks and at datagrams lost between them: 'journalctl -u fulcrum' there, 'crux status' for what was rejected or dropped.");
         }
         if (missing.TrueForAll(voter => voter.Presence == VoterPresence.Revoked))
         {
