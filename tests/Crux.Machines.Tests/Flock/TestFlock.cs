@@ -217,7 +217,7 @@ internal sealed class TestFlock(ulong seed)
 
     private void TakeWritten(TestNode node)
     {
-        while (!node.IsDead && !node.IsFrozen && node.Writes.FindIndex(entry => entry.At <= Now) is var place and >= 0)
+        while (node is { IsDead: false, IsFrozen: false, Writes.Count: > 0 } && node.Writes.FindIndex(entry => entry.At <= Now) is var place and >= 0)
         {
             var write = node.Writes[place].Write;
             node.Writes.RemoveAt(place);
