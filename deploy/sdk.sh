@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Read by the scripts that build: finds the .NET SDK 10, on PATH or where it is usually put.
+# Read by the scripts that build: finds the .NET SDK 10, on PATH or where it is usually put, and compiles with it.
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1
 
 use_sdk() {
@@ -15,4 +15,10 @@ use_sdk() {
     done
     echo "The .NET SDK 10 is missing. Get it from https://dot.net/download (or run its install script: dotnet-install.sh --channel 10.0), and put it on PATH." >&2
     return 1
+}
+
+# dotnet build or publish, with their arguments. The compiler is a .NET program too, and tunes itself as for a life of days: on two cores a first build takes twice as long for that.
+# Not exported: what is built must run as it would anywhere.
+compile() {
+    DOTNET_TieredPGO=0 DOTNET_TC_CallCountingDelayMs=0 DOTNET_GCDynamicAdaptationMode=0 dotnet "$@" -c Release -v quiet --nologo -tl:off "-clp:ErrorsOnly;NoSummary"
 }
