@@ -50,6 +50,23 @@ public sealed class KeyTests
         Assert.Contains("--exclude NODE", run.Out, StringComparison.Ordinal);
     }
 
+    /// <summary>It ended with 0 and the keys that every member had held for as long as the rotation was stuck.</summary>
+    [Fact]
+    public async Task Keys_that_were_on_their_way_before_the_order_are_not_the_new_ones_that_it_asks_for()
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Keys.Now = it.Keys.Now with { Next = 4 });
+        var key = node.WriteKey();
+        var stuck = await node.RunAsync("key", "rotate", "--operator-key", key, "--timeout", "2s");
+        Assert.Equal(ExitCode.No, stuck.Code);
+        Assert.Contains("! Generation 4 was made before this order", stuck.Out, StringComparison.Ordinal);
+
+        node.Desk.Orders.Clear();
+        node.Desk.OnOrder = node.Keys.Rotate;
+        var run = await node.RunAsync("key", "rotate", "--operator-key", key, "--exclude", "node2", "--json");
+        Assert.Equal((ExitCode.Ok, 5), (run.Code, run.Json.GetProperty("generation").GetInt32()));
+        Assert.Equal([StaticNode.Id(2), StaticNode.Id(2)], node.Desk.Orders.SelectMany(order => OrderNodes.Read(order.Payload.Span)));
+    }
+
     [Fact]
     public async Task Another_operators_key_is_refused_before_anything_happens()
     {

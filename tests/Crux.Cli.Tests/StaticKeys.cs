@@ -14,7 +14,7 @@ internal sealed class StaticKeys : IKeyDesk
     public byte[]? OfferedSecret { get; private set; }
 
     /// <summary>The next generation is in use.</summary>
-    public void Rotate() => Now = Now with { Generation = Now.Generation + 1, Age = TimeSpan.Zero, Epoch = 1 };
+    public void Rotate() => Now = Now with { Generation = Now.Generation + 1, Next = 0, Age = TimeSpan.Zero, Epoch = 1 };
 
     /// <summary>The same, and it has brought the secret that was offered.</summary>
     public void ReplaceSecret() => Now = Now with { Generation = Now.Generation + 1, SecretTag = OfferedTag };

@@ -64,18 +64,32 @@ internal static class KeyCommand
     {
         var ids = await NodeNames.FindAsync(node, excluded, cancellationToken);
         var before = await node.Operator.GetKeysAsync(new GetKeysRequest(), node.Within(cancellationToken));
-        var order = await OperatorOrders.GiveAsync(node, keyPath, OrderKind.RotateKeys, OrderNodes.Write(ids), cancellationToken);
-        GetKeysReply keys;
+        var keys = await OrderAndFollowAsync(run, node, keyPath, ids, before.Generation, cancellationToken);
+        // A generation that is on its way answers the order, however old it is: who stole a member's keys in the meantime has it too.
+        if (before.Next > 0 && keys.Generation == before.Next)
+        {
+            if (!run.IsJson)
+                run.Terminal.Out.WriteLine($"Generation {before.Next} is in use. It was made before this order, so one more is ordered.");
+            keys = await OrderAndFollowAsync(run, node, keyPath, ids, before.Next, cancellationToken);
+        }
+        Answer(run, keys);
+        if (before.Next > 0 && keys.Next == before.Next)
+            run.Warn($"Generation {before.Next} was made before this order. For newer keys, give the command again.");
+        return Rotation.Tell(run, keys, keys.Generation > Math.Max(before.Generation, before.Next));
+    }
+
+    private static async Task<GetKeysReply> OrderAndFollowAsync(
+        CommandRun run, NodeConnection node, string keyPath, IReadOnlyList<NodeId> excluded, uint inUse, CancellationToken cancellationToken)
+    {
+        var order = await OperatorOrders.GiveAsync(node, keyPath, OrderKind.RotateKeys, OrderNodes.Write(excluded), cancellationToken);
         try
         {
-            keys = await Rotation.FollowAsync(run, node, now => now.Generation > before.Generation, cancellationToken);
+            return await Rotation.FollowAsync(run, node, now => now.Generation > inUse, cancellationToken);
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
             throw new Failure(ExitCode.Interrupted, $"Order {order.Sequence} is taken, and the new keys come all the same. Follow them with 'crux key show'.");
         }
-        Answer(run, keys);
-        return Rotation.Tell(run, keys, keys.Generation > before.Generation);
     }
 
     private static void Answer(CommandRun run, GetKeysReply keys) => run.Answer(
