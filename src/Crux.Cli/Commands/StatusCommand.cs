@@ -51,7 +51,8 @@ internal static class StatusCommand
             Line("leader", $"{status.LeaderName} for {SpanText.Brief(status.LeaderFor.ToTimeSpan())}, {Words.GradeOf(status)}, {Words.TermOf(status)}{(status.LeaderId == node.NodeId ? " (this node)" : "")}");
         if (status.Voters.Count > 0)
             Line("voters", string.Join(", ", status.Voters));
-        Line("keys", status.KeyGeneration == 0 ? "of the flock file" : $"generation {status.KeyGeneration}, {SpanText.Brief(status.KeyAge.ToTimeSpan())} old, epoch {status.KeyEpoch}");
+        var keys = status.KeyGeneration == 0 ? "of the flock file" : $"generation {status.KeyGeneration}, {SpanText.Brief(status.KeyAge.ToTimeSpan())} old, epoch {status.KeyEpoch}";
+        Line("keys", status.KeyNext == 0 ? keys : $"{keys}; {status.KeyNext} is coming, see 'crux key show'");
         var steward = Words.Painted(status.Steward);
         Line("steward", steward.Text, steward.Tone);
         Line("services", $"{status.LocalServices} here, {status.KnownServices} in its cache");
@@ -77,5 +78,5 @@ internal static class StatusCommand
             status.Traffic.DatagramsRejected, status.Traffic.DatagramsDropped),
         status.SealedAs.IsEmpty ? null : Words.Hex(status.SealedAs),
         [.. status.Unread.Select(source => new UnreadJson(source.Address, source.Count, source.Why, source.Ago.ToTimeSpan().TotalSeconds))],
-        new KeyAgeJson(status.KeyGeneration, status.KeyEpoch, status.KeyAge?.ToTimeSpan().TotalSeconds ?? 0), status.Outside);
+        new KeyAgeJson(status.KeyGeneration, status.KeyEpoch, status.KeyAge?.ToTimeSpan().TotalSeconds ?? 0, status.KeyNext), status.Outside);
 }

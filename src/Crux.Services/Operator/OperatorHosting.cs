@@ -26,6 +26,7 @@ public static class OperatorHosting
         services.TryAddSingleton<IKeyDesk, NoKeyDesk>();
         services.TryAddSingleton<OrderTurns>();
         services.TryAddSingleton<OrderReach>();
+        services.TryAddSingleton<HeldUpKeys>();
         services.TryAddSingleton<RuleBoard>();
         services.TryAddSingleton<CallLog>();
         services.TryAddSingleton<ILocalNames, AnyLocalNames>();

@@ -22,6 +22,7 @@ internal sealed class OperatorService(
     OrderTurns turns,
     OrderReach reach,
     RuleBoard rules,
+    HeldUpKeys heldUp,
     IKeyDesk keys) : Protos.Operator.OperatorBase
 {
     private const int SecretBytes = 32;
@@ -65,6 +66,7 @@ internal sealed class OperatorService(
             KeyGeneration = held.Generation,
             KeyEpoch = (ulong)held.Epoch,
             KeyAge = Duration.FromTimeSpan(held.Age),
+            KeyNext = outside is null ? held.Next : 0,
             Outside = outside is not null,
             Unelected = outside is null && VoterShortage.Of(standing) is { } shortage ? $"{shortage.What} {shortage.Remedy}" : "",
         };
@@ -243,9 +245,14 @@ internal sealed class OperatorService(
         var held = await KeysAsync(context);
         var received = (long)traffic.Read().DatagramsReceived;
         if (probe is not null)
+        {
             reply.Findings.Add(StandingShape.Of(Doctor.OfAddress(address, probe, view, standing, held, node, chronicle.LastHeardOf, chronicle.Missing(view, gone => gone.Address == address), received)));
-        else
-            reply.Findings.Add(Doctor.OfSelf(view, standing, held, node, LastToLeave(view), received).Select(StandingShape.Of));
+            return reply;
+        }
+        // Who is outside, or can't write the keys, hears no count: the one that it has is of another day.
+        if (Doctor.WhyOutside(standing, held, node) is null && standing.NotWritten.Count == 0 && await AtDesk(heldUp.FindAsync(held, view, context.CancellationToken)) is { } waiting)
+            reply.Findings.Add(StandingShape.Of(waiting));
+        reply.Findings.Add(Doctor.OfSelf(view, standing, held, node, LastToLeave(view), received).Select(StandingShape.Of));
         return reply;
     }
 
