@@ -238,6 +238,25 @@ public sealed class DoctorTests
     }
 
     [Fact]
+    public async Task A_revoked_node_does_not_pass_its_memory_of_the_members_off_as_the_flock()
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Keys.Now = it.Keys.Now with { ShutOut = [new(StaticNode.Id(1), 1790, true)] });
+        var members = (await node.RunAsync("members")).Out;
+        Assert.Contains("! The operator has revoked this node", members, StringComparison.Ordinal);
+        Assert.DoesNotContain("leader", members, StringComparison.Ordinal);
+    }
+
+    /// <summary>A newcomer with a replaced flock file had met only a revoked node, and was told to refound the flock.</summary>
+    [Fact]
+    public async Task A_node_that_never_met_a_voter_is_told_that_they_may_run_before_it_is_told_to_give_them_up()
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = StaticDesk.Unled(here: 0, gone: 0) with { Ranges = StaticDesk.Crowded.Ranges });
+        var finding = (await node.RunAsync("doctor", "--json")).Json.GetProperty("findings")[0];
+        Assert.Equal("no-voters", finding.GetProperty("code").GetString());
+        Assert.Matches("flock file has been replaced.*crux flock refound", finding.GetProperty("remedy").GetString());
+    }
+
+    [Fact]
     public async Task A_firewall_of_ones_own_that_lets_nothing_in_is_not_taken_for_a_moments_wait()
     {
         await using var node = await StaticNode.StartAsync(it =>

@@ -33,6 +33,12 @@ internal static class MembersCommand
         var reply = await node.Operator.ListMembersAsync(new ListMembersRequest { Attributes = withAttributes }, node.Within(cancellationToken));
         var members = reply.Members.OrderBy(member => member.Name, NaturalOrder.Instance).ToList();
         run.Answer(() => new MembersJson([.. members.Select(ToJson)], reply.Settled, reply.Revision, reply.Unnamed), terminal => Write(members, withAttributes, terminal));
+        // Whatever else is odd about the list follows from that.
+        if (reply.Outside.Length > 0)
+        {
+            run.Warn(reply.Outside);
+            return ExitCode.Ok;
+        }
         var unreachable = members.Count(member => member.Unreachable);
         if (unreachable > 0)
             run.Warn($"{unreachable} of {members.Count} unreachable: kept in the view, not offered to clients. See 'crux watch' for their return.");

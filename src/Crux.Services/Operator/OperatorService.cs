@@ -84,8 +84,9 @@ internal sealed class OperatorService(
         var byAddress = attributes.ToDictionary(it => it.Address);
         if (group.Current.Members.Length < group.Current.Size)
             await AtDesk(orders.MeetEverybodyAsync(context.CancellationToken));
+        var outside = Doctor.WhyOutside(await LookAsync(context), await KeysAsync(context), node);
         var view = group.Current;
-        var reply = new ListMembersReply { Settled = view.IsSettled, Revision = view.Revision, Unnamed = (uint)Math.Max(0, view.Size - view.Members.Length) };
+        var reply = new ListMembersReply { Settled = view.IsSettled, Revision = view.Revision, Unnamed = (uint)Math.Max(0, view.Size - view.Members.Length), Outside = outside ?? "" };
         foreach (var member in view.Members)
         {
             var shown = new MemberInfo
@@ -95,7 +96,7 @@ internal sealed class OperatorService(
                 Address = member.Address.ToString(),
                 Incarnation = member.Incarnation,
                 Unreachable = member.Status == MemberStatus.Unreachable,
-                Leader = member.Id == view.Leader,
+                Leader = outside is null && member.Id == view.Leader,
                 Self = member.Id == view.Self,
                 Rack = member.Rack,
                 InViewFor = Duration.FromTimeSpan(chronicle.InViewFor(member.Id)),

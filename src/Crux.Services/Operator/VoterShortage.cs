@@ -18,7 +18,8 @@ internal static class VoterShortage
         if (election.Voters.IsEmpty)
         {
             return new("no-voters", true, $"No leader is elected any more: none of the voters of lineage {election.Lineage} is heard of here.",
-                $"Start the machines that voted; this node was started after they were lost, and can't name them. If they are lost for good: {Refound}.");
+                "Start the machines that voted; this node has not met them since it started, and can't name them. If they run, it does not reach them, or its flock file has been replaced: "
+                + $"'crux doctor ADDRESS' asks one. If they are lost for good: {Refound}.");
         }
         var missing = election.Voters.Where(voter => voter.Presence != VoterPresence.Here).ToList();
         if (!election.LacksMajority)
