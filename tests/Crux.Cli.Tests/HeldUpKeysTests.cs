@@ -23,16 +23,6 @@ public sealed class HeldUpKeysTests
         Assert.Equal(ExitCode.Ok, (await DoctorAsync(node)).Code);
     }
 
-    [Fact]
-    public async Task A_node_that_can_t_write_the_keys_blames_its_disk_and_nobody_of_an_old_count()
-    {
-        await using var node = await StartAsync();
-        node.Desk.Standing = node.Desk.Standing with { NotWritten = ["keys can't be written."] };
-        var run = await DoctorAsync(node);
-        Assert.Contains("(not-written)", run.Out, StringComparison.Ordinal);
-        Assert.DoesNotContain("keys-held-up", run.Out, StringComparison.Ordinal);
-    }
-
     private static Task<StaticNode> StartAsync() => StaticNode.StartAsync(it =>
     {
         it.Desk.Standing = Services.Operator.FlockStanding.None with { Ranges = StaticDesk.Crowded.Ranges };

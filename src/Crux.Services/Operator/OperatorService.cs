@@ -250,8 +250,8 @@ internal sealed class OperatorService(
             reply.Findings.Add(StandingShape.Of(Doctor.OfAddress(address, probe, view, standing, held, node, chronicle.LastHeardOf, chronicle.Missing(view, gone => gone.Address == address), received)));
             return reply;
         }
-        // Who is outside, or can't write the keys, hears no count: the one that it has is of another day.
-        if (Doctor.WhyOutside(standing, held, node) is null && standing.NotWritten.Count == 0 && await AtDesk(heldUp.FindAsync(held, view, context.CancellationToken)) is { } waiting)
+        // Who is outside hears no count: the one that it has is from before.
+        if (Doctor.WhyOutside(standing, held, node) is null && await AtDesk(heldUp.FindAsync(held, view, context.CancellationToken)) is { } waiting)
             reply.Findings.Add(StandingShape.Of(waiting));
         reply.Findings.Add(Doctor.OfSelf(view, standing, held, node, LastToLeave(view), received).Select(StandingShape.Of));
         return reply;

@@ -24,7 +24,7 @@ internal sealed class KeyProofs(FlockState state, Mail mail, Rotation rotation)
     private Instant _due;
     private TimeSpan _wait = FirstWait;
 
-    /// <summary>How far the leader said that the rotation has come.</summary>
+    /// <summary>How far the leader said that the rotation has come, under the notice by which this node goes.</summary>
     public RotationProgress Heard { get; private set; } = RotationProgress.None;
 
     /// <summary>When the next proof is due; never where none is.</summary>
@@ -33,7 +33,7 @@ internal sealed class KeyProofs(FlockState state, Mail mail, Rotation rotation)
     public Instant DueFor(KeyNotice? notice, Id128 onDisk) => Owes(notice, onDisk) ? _due : Instant.Never;
 
     /// <summary>There is another notice.</summary>
-    public void StartOver() => (_due, _wait, _vain) = (state.Now + state.Random.Next(FirstWait), FirstWait, 0);
+    public void StartOver() => (_due, _wait, _vain, Heard) = (state.Now + state.Random.Next(FirstWait), FirstWait, 0, RotationProgress.None);
 
     public void Tick(KeyNotice? notice, Id128 onDisk)
     {

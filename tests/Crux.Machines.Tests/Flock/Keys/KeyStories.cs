@@ -140,6 +140,28 @@ public sealed class KeyStories
     }
 
     [Fact]
+    public void A_member_that_has_heard_no_count_of_this_rotation_does_not_show_that_of_the_last()
+    {
+        var flock = Keyed(6, 9, 0);
+        var member = flock.Living.First(node => node != _leader);
+        var slow = flock.Living.Last(node => node != _leader);
+        flock.Filter = (_, to, bytes) => to != slow.Address || bytes.Length < 400;
+        Rotate(flock, []);
+        flock.Run(TimeSpan.FromSeconds(20));
+        member.Machine.AskKeys(flock.Now, member.Outbox);
+        Assert.True(RunUntil(flock, () => member.Machine.Keys.Missing.SequenceEqual([slow.Address])), Describe(flock));
+        flock.Filter = null;
+        Assert.True(RunUntil(flock, () => flock.Living.All(node => node.Machine.Keys.Generation == 2)), Describe(flock));
+
+        // Now it is the one that gets no key, so it proves nothing and is told nothing.
+        flock.Filter = (_, to, bytes) => to != member.Address || bytes.Length < 400;
+        Rotate(flock, []);
+        Assert.True(RunUntil(flock, () => member.Machine.Keys.Next == 3), Describe(flock));
+        Assert.Equal((0, 0), (member.Machine.Keys.Holding, member.Machine.Keys.Needed));
+        Assert.Empty(member.Machine.Keys.Missing);
+    }
+
+    [Fact]
     public void A_node_that_slept_through_rotations_is_let_in_again()
     {
         var flock = Keyed(8, 10, 0.05);
