@@ -1,5 +1,6 @@
 using Crux.Machines.Flock;
 using Crux.Machines.Flock.Events;
+using Crux.Machines.Flock.Keys;
 
 namespace Crux.Machines.Tests.Flock;
 
@@ -22,7 +23,7 @@ public sealed class HostileDatagrams
 
     public HostileDatagrams()
     {
-        _flock = new TestFlock(1);
+        _flock = new TestFlock(1) { Ciphers = new AesFrameCipherSource() };
         var nodes = _flock.Start(Enumerable.Range(1, 4));
         _victim = nodes[0];
         _flock.Sniffer = (from, to, bytes) =>

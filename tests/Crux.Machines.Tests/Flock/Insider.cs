@@ -108,7 +108,7 @@ internal sealed class Insider : IDisposable
     public void Dispose() => _gate.Dispose();
 
     private FrameGate GateOf(FlockSelf self) =>
-        new(self, new FlockCredentials("test", new BlocId("bloc"), _flock.Secret), new AesFrameCipherSource(), 16, (_, _) => false);
+        new(self, new FlockCredentials("test", new BlocId("bloc"), _flock.Secret), _flock.Ciphers, 16, (_, _) => false);
 
     private void Send(FrameGate gate, NetAddress from, TestNode to, ReadOnlySpan<byte> payload)
     {

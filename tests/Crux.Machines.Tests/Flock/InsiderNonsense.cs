@@ -13,17 +13,17 @@ public sealed class InsiderNonsense
     public void Authentic_nonsense_of_every_kind_is_never_thrown_at()
     {
         // Made-up members are believed in, up to the limit: a low one keeps the test quick.
-        var flock = new TestFlock(1) { Options = new() { Ranges = [TestFlock.Range], MaxMembers = 64 } };
+        var flock = new TestFlock(1) { Ciphers = new AesFrameCipherSource(), Options = new() { Ranges = [TestFlock.Range], MaxMembers = 64 } };
         var nodes = flock.Start(Enumerable.Range(1, 3));
         Assert.True(flock.RunUntil(flock.IsAtOne, TimeSpan.FromSeconds(3)));
         var (insider, victim) = (nodes[0], nodes[1]);
         insider.IsDead = true;
         // The insider's gate again, with its counter moved beyond everything it has used.
-        using var gate = new FrameGate(insider.Self, new FlockCredentials("test", new BlocId("bloc"), flock.Secret), new AesFrameCipherSource(), 16, (_, _) => false);
+        using var gate = new FrameGate(insider.Self, new FlockCredentials("test", new BlocId("bloc"), flock.Secret), flock.Ciphers, 16, (_, _) => false);
         var frame = new byte[IConfab.MaxDatagramBytes];
         for (var i = 0; i < 5_000; i++)
             gate.Seal(default, victim.Address, null, [0], frame);
-        using var victimGate = new FrameGate(victim.Self, new FlockCredentials("test", new BlocId("bloc"), flock.Secret), new AesFrameCipherSource(), 16, (_, _) => false);
+        using var victimGate = new FrameGate(victim.Self, new FlockCredentials("test", new BlocId("bloc"), flock.Secret), flock.Ciphers, 16, (_, _) => false);
 
         var random = new SeededRandom(2);
         var outbox = new FlockOutbox();

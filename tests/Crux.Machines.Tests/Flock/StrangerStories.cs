@@ -33,7 +33,7 @@ public sealed class StrangerStories
         static List<byte[]> History(ulong seed)
         {
             var sent = new List<byte[]>();
-            var flock = new TestFlock(seed) { Loss = 0.1 };
+            var flock = new TestFlock(seed) { Ciphers = new AesFrameCipherSource(), Loss = 0.1 };
             flock.Sniffer = (_, _, bytes) => sent.Add(bytes);
             flock.Start(Enumerable.Range(1, 10));
             flock.Run(TimeSpan.FromSeconds(4));

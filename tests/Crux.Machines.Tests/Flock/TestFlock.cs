@@ -2,6 +2,7 @@ using Crux.Machines.Flock;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Durable;
 using Crux.Machines.Flock.Keys;
+using Crux.Simulator.Flock;
 
 namespace Crux.Machines.Tests.Flock;
 
@@ -37,6 +38,9 @@ internal sealed class TestFlock(ulong seed)
 
     public INodeSignerSource Signers { get; init; } = new HashSignerSource();
 
+    /// <summary>The simulator's stand-in, which tells a wrong frame from a right one and hides nothing: with AES a story takes twice as long. Stories of what an attacker reads or forges set that.</summary>
+    public IFrameCipherSource Ciphers { get; init; } = new PlainFrameCipherSource();
+
     /// <summary>What machines say of themselves that are started from now on.</summary>
     public IReadOnlyDictionary<string, string> Facts { get; set; } = new Dictionary<string, string>();
 
@@ -70,7 +74,7 @@ internal sealed class TestFlock(ulong seed)
             Name = name ?? $"node{identity ?? (ulong)host}", Address = AddressOf(host), PublicKey = signer.PublicKey, BootSecret = boot, Rack = "r1", Version = "0.1", Attributes = Facts, StartedAt = Clock,
         };
         var credentials = new FlockCredentials(flock, new BlocId(bloc), secret ?? Secret) { OperatorPublicKey = Operator.PublicKey };
-        var machine = new FlockMachine(self, credentials, Options, signer, new AesFrameCipherSource(), _random.NextUInt64(), Now, CopyOf(DiskOf(self.Id)));
+        var machine = new FlockMachine(self, credentials, Options, signer, Ciphers, _random.NextUInt64(), Now, CopyOf(DiskOf(self.Id)));
         var node = new TestNode(machine, self);
         Nodes.Add(node);
         return node;

@@ -12,7 +12,7 @@ public sealed class HostileKeyMessages
 
     private const int Count = 20_000;
 
-    private readonly TestFlock _flock = new(4) { Signers = new P256SignerSource(), Options = Appointed };
+    private readonly TestFlock _flock = new(4) { Ciphers = new AesFrameCipherSource(), Signers = new P256SignerSource(), Options = Appointed };
     private readonly List<byte[]> _said = [];
     private readonly SeededRandom _random = new(0xBAD);
     private readonly TestNode _victim;
@@ -142,5 +142,5 @@ public sealed class HostileKeyMessages
         _victim.Outbox.Clear();
     }
 
-    private FrameGate GateOf(FlockSelf self) => new(self, new FlockCredentials("test", new BlocId("bloc"), _flock.Secret), new AesFrameCipherSource(), 16, (_, _) => false);
+    private FrameGate GateOf(FlockSelf self) => new(self, new FlockCredentials("test", new BlocId("bloc"), _flock.Secret), _flock.Ciphers, 16, (_, _) => false);
 }

@@ -267,7 +267,7 @@ public sealed class KeyStories
 
     private TestFlock Keyed(int count, ulong seed, double loss)
     {
-        var flock = new TestFlock(seed) { Options = Appointed, Loss = loss };
+        var flock = new TestFlock(seed) { Ciphers = new AesFrameCipherSource(), Options = Appointed, Loss = loss };
         flock.Start(Enumerable.Range(1, count));
         Assert.True(flock.RunUntil(flock.IsAtOne, Patience), Describe(flock));
         Appoint(flock, next: true);

@@ -14,7 +14,7 @@ public sealed class ThiefGrantTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    private readonly TestFlock _flock = new(4);
+    private readonly TestFlock _flock = new(4) { Ciphers = new AesFrameCipherSource() };
     private readonly IReadOnlyList<TestNode> _members;
     private readonly TestNode _thief;
 
