@@ -19,10 +19,9 @@ internal sealed class LabSpace : IAsyncDisposable
         ip link set lo up || exit 1
         echo ready
         read -r never
-        own=$(readlink /proc/self/ns/net)
         for entry in /proc/[0-9]*; do
             pid=${entry#/proc/}
-            [ "$pid" != $$ ] && [ "$(readlink "$entry/ns/net" 2>/dev/null)" = "$own" ] && kill -9 "$pid"
+            [ "$pid" != $$ ] && [ "$entry/ns/net" -ef /proc/$$/ns/net ] && kill -9 "$pid"
         done
         exit 0
         """;
@@ -35,8 +34,8 @@ internal sealed class LabSpace : IAsyncDisposable
 
     public int Pid => _holder.Id;
 
-    /// <summary>What to put before a command so that it runs in here.</summary>
-    public IReadOnlyList<string> Enter => ["nsenter", "-t", Pid.ToString(CultureInfo.InvariantCulture), "-n", "-m", "-u", "--"];
+    /// <summary>What to put before a command so that it runs in here, and in the folder that it was started in: else that is the root.</summary>
+    public IReadOnlyList<string> Enter => ["nsenter", "-t", Pid.ToString(CultureInfo.InvariantCulture), "-n", "-m", "-u", "--wd=.", "--"];
 
     public static async Task<LabSpace> CreateAsync(string name, CancellationToken cancellationToken)
     {
