@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Crux.Bench;
 
 /// <summary>What the machine's processors did since it started, in ticks (proc_stat(5)).</summary>
-/// <param name="Idle">Nothing, or wait for a disk.</param>
+/// <param name="Idle">Nothing, wait for a disk, or work of low priority, which gives way to any other.</param>
 /// <param name="Stolen">They were ready, and the hypervisor ran others.</param>
 /// <param name="Total">These and all else.</param>
 internal readonly record struct ProcessorTimes(long Idle, long Stolen, long Total)
@@ -14,7 +14,7 @@ internal readonly record struct ProcessorTimes(long Idle, long Stolen, long Tota
     public static ProcessorTimes Parse(string line)
     {
         long[] ticks = [.. line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..9].Select(field => long.Parse(field, CultureInfo.InvariantCulture))];
-        return new ProcessorTimes(ticks[3] + ticks[4], ticks[7], ticks.Sum());
+        return new ProcessorTimes(ticks[1] + ticks[3] + ticks[4], ticks[7], ticks.Sum());
     }
 
     /// <summary>The part of the time since an earlier look in which they were not idle, from 0 to 1.</summary>

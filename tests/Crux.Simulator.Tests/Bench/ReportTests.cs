@@ -54,6 +54,11 @@ public sealed class ReportTests : IDisposable
         Assert.Contains("; steal time 2 to 45 %, 40 % in the slowest |", Text(), StringComparison.Ordinal);
     }
 
+    /// <summary>These tests run in the gaps of the system's, which allow a busy machine twice the time.</summary>
+    [Fact]
+    public void Work_of_low_priority_does_not_make_a_machine_busy() =>
+        Assert.Equal(0.25, ProcessorTimes.Parse("cpu  20 70 5 5 0 0 0 0 0 0").BusySince(ProcessorTimes.Parse("cpu  0 0 0 0 0 0 0 0 0 0")));
+
     /// <summary>A run that takes too long is given up and leaves no line: thirty others were as good as the promised ones.</summary>
     [Fact]
     public void A_promise_about_thirty_seeds_holds_when_those_very_thirty_ran()
