@@ -75,7 +75,7 @@ public sealed class LeaderTests
     }
 
     [Theory]
-    [InlineData(StewardState.Absent, "crux members")]
+    [InlineData(StewardState.Absent, "crux doctor")]
     [InlineData(StewardState.Rebuilding, "crux watch")]
     public async Task A_steward_that_is_not_ready_comes_with_the_next_command(StewardState steward, string command)
     {

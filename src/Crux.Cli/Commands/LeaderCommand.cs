@@ -52,7 +52,7 @@ internal static class LeaderCommand
         else if (!leads)
             run.Warn(status.Settled ? "Nodes agree on a leader by themselves; see 'crux watch' until one is there." : "The view has not settled yet. See 'crux members'.");
         else if (status.Steward == StewardState.Absent)
-            run.Warn("This node has no connection to the leader's steward, so look-ups come from its cache. See 'crux members' for whether the leader is reachable.");
+            run.Warn("This node has no connection to the leader's steward, so look-ups come from its cache. See 'crux doctor' if that lasts.");
         else if (status.Steward == StewardState.Rebuilding)
             run.Warn("A new steward is hearing from the nodes; it is done in seconds. See 'crux watch'.");
         return leads ? ExitCode.Ok : ExitCode.No;

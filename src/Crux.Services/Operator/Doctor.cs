@@ -34,7 +34,7 @@ internal static class Doctor
                 + "If it takes longer than that, or happens again, datagrams are lost on their way to it: look at its cable and switch port, its firewall, and its load.");
         }
         foreach (var problem in standing.NotWritten)
-            yield return new("not-written", true, problem, "Make room on that disk ('df'), or mend it; it is tried again every few seconds. Until then this node can't take new keys or vote.");
+            yield return new("not-written", true, problem, "Make room on that disk ('df'), or mend what is named; it is tried again every few seconds. Until then this node can't take new keys or vote.");
         foreach (var disowned in FormerOperator.Of(standing.Disowned))
             yield return disowned;
         // Who is kept out sees nobody vote, and that says nothing of the voters.
@@ -121,7 +121,7 @@ internal static class Doctor
         if (view.Members.FirstOrDefault(member => member.Address == address && (member.Status == MemberStatus.Alive || !isMute)) is { } member)
         {
             return member.Status == MemberStatus.Alive
-                ? new("member", false, $"{address} is {member.Name}, an alive member.", "")
+                ? TcpPath.OfMember(member, probe) ?? new("member", false, $"{address} is {member.Name}, an alive member.", "")
                 : new("unreachable", true, $"{address} is {member.Name}, a member that has been silent with many others: a partition.", "Mend the network between them, or give them up with 'crux flock accept-loss'.");
         }
         if (WhoWasShutOut(address, view, keys, lastHeardOf) is { } shutOut)
@@ -200,7 +200,8 @@ internal static class Doctor
         if (missing is not null)
         {
             return new("returning", true, $"{address} was {missing.Name}, which left the view. It answers again, and is not a member yet.",
-                "Wait: who was evicted first proves that it hears and is heard, for seconds after one eviction, for 30 s after a second within ten minutes, for 4 minutes at most.");
+                "Wait: who was evicted first proves that it hears and is heard, for seconds after one eviction, for 30 s after a second within ten minutes, for 4 minutes at most. "
+                + "If it takes longer, what it sends to this port may not get through: there, 'crux doctor ADDRESS' with this node's address.");
         }
         return isInRange
             ? new("joining", true, $"{address} belongs to this flock, answers, and is not a member yet.", "It joins in a moment; if it does not, it waits out an eviction, or for approval, or was denied: 'crux doctor' there says which. See 'crux node list', then 'crux node approve NODE'.")

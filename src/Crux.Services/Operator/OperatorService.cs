@@ -245,13 +245,19 @@ internal sealed class OperatorService(
         var standing = await AtDesk(orders.LookAsync(context.CancellationToken));
         var held = await KeysAsync(context);
         var received = (long)traffic.Read().DatagramsReceived;
+        // What a node that is outside has of the leader, and of its count of holders, is from before.
+        var isMember = Doctor.WhyOutside(standing, held, node) is null;
+        var unserving = isMember ? TcpPath.LeaderOutOfReach(view, registry.Steward, chronicle.LeaderFor) : null;
         if (probe is not null)
         {
-            reply.Findings.Add(StandingShape.Of(Doctor.OfAddress(address, probe, view, standing, held, node, chronicle.LastHeardOf, chronicle.Missing(view, gone => gone.Address == address), received)));
+            reply.Findings.Add(StandingShape.Of(unserving?.Address == address
+                ? TcpPath.OfSteward(unserving, probe)
+                : Doctor.OfAddress(address, probe, view, standing, held, node, chronicle.LastHeardOf, chronicle.Missing(view, gone => gone.Address == address), received)));
             return reply;
         }
-        // Who is outside hears no count: the one that it has is from before.
-        if (Doctor.WhyOutside(standing, held, node) is null && await AtDesk(heldUp.FindAsync(held, view, context.CancellationToken)) is { } waiting)
+        if (unserving is not null)
+            reply.Findings.Add(StandingShape.Of(TcpPath.OfSteward(unserving, await AtDesk(orders.ProbeAsync(unserving.Address, context.CancellationToken)))));
+        if (isMember && await AtDesk(heldUp.FindAsync(held, view, context.CancellationToken)) is { } waiting)
             reply.Findings.Add(StandingShape.Of(waiting));
         reply.Findings.Add(Doctor.OfSelf(view, standing, held, node, LastToLeave(view), received).Select(StandingShape.Of));
         return reply;
