@@ -107,7 +107,7 @@ internal sealed class FlockDisk(FlockStore store, TimeProvider time, FlockReport
             {
                 // Whatever it is: a node that can't write is as good as any other, but for what has to be written.
                 _stuck[write.Kind] = $"{store.PathOf(write.Kind)} can't be written: {problem.Message.TrimEnd('.')}.";
-                reporter.LogNotWritten(problem, store.PathOf(write.Kind), pause);
+                reporter.LogNotWritten(_stuck[write.Kind], pause.TotalSeconds);
             }
             try
             {

@@ -147,8 +147,8 @@ internal sealed partial class FlockReporter : IDisposable
     [LoggerMessage(EventId = 1114, Level = LogLevel.Information, Message = "{News}")]
     private partial void LogNews(string news);
 
-    [LoggerMessage(EventId = 1120, Level = LogLevel.Error, Message = "{Path} can't be written, and this node takes no part in what depends on it; the next try comes in {Pause}. Is the disk full?")]
-    public partial void LogNotWritten(Exception problem, string path, TimeSpan pause);
+    [LoggerMessage(EventId = 1120, Level = LogLevel.Error, Message = "{Problem} This node takes no part in what depends on it; the next try comes in {Seconds:0.#} s.")]
+    public partial void LogNotWritten(string problem, double seconds);
 
     [LoggerMessage(EventId = 1121, Level = LogLevel.Warning, Message = "Writing {Path} took {Seconds:0.0} s. Where voters need more than 1.8 s for that, no leader is elected: give --state a disk that is less busy.")]
     public partial void LogSlowVote(string path, double seconds);

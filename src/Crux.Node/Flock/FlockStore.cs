@@ -82,7 +82,15 @@ public sealed class FlockStore : IDisposable
         BinaryPrimitives.WriteInt32BigEndian(file.AsSpan(8), content.Length);
         content.CopyTo(file.AsSpan(HeadBytes));
         BinaryPrimitives.WriteUInt32BigEndian(file.AsSpan(^SumBytes), SumOf(file.AsSpan(..^SumBytes)));
-        DurableFile.Replace(PathOf(kind), file);
+        try
+        {
+            DurableFile.Replace(PathOf(kind), file);
+        }
+        catch (DirectoryNotFoundException problem)
+        {
+            // Not made again: with one file of many in it, a node would come back that has forgotten its vote.
+            throw new IOException($"its directory was removed while this node runs. Put it back; or stop fulcrum, remove {NodeKeyStore.FileName} too, and start it as a new node.", problem);
+        }
     }
 
     /// <summary>What is to be done about a state that can't be read.</summary>

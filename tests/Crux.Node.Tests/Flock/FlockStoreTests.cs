@@ -14,6 +14,15 @@ public sealed class FlockStoreTests : IDisposable
     private string VotePath => _directory["state/flock/lab/alpha/vote"];
 
     [Fact]
+    public void A_directory_that_was_removed_is_named_for_the_cause_and_not_made_again()
+    {
+        var store = Open();
+        Directory.Delete(_directory["state"], recursive: true);
+        Assert.Contains("was removed while this node runs", Assert.Throws<IOException>(() => store.Write(DurableKind.Vote, [1])).Message, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(_directory["state"]));
+    }
+
+    [Fact]
     public void What_was_written_is_there_after_the_next_start()
     {
         var store = Open();
