@@ -36,8 +36,8 @@ internal sealed class FulcrumProcess : IAsyncDisposable
 
     private static FulcrumProcess Start(string program, string directory, IEnumerable<string> arguments, (string Key, string Value)[] environment)
     {
-        // A shell's job in the background is deaf to SIGINT, and so is all that it starts: the tests too may run as one.
-        var start = new ProcessStartInfo("env", ["--default-signal=INT", program, .. arguments])
+        // A shell's job in the background is deaf to SIGINT, one under nohup to SIGHUP, and so is all that it starts: the tests too may run as one.
+        var start = new ProcessStartInfo("env", ["--default-signal=INT,HUP", program, .. arguments])
         {
             WorkingDirectory = directory,
             RedirectStandardOutput = true,

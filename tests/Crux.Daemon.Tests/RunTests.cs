@@ -13,6 +13,7 @@ public sealed class RunTests : IDisposable
     [Theory]
     [InlineData("TERM")]
     [InlineData("INT")]
+    [InlineData("HUP")]
     public async Task A_signal_ends_a_node_in_good_order(string signal)
     {
         await using var fulcrum = FulcrumProcess.Start(_files.Directory, _files.Flags("run", 1));
