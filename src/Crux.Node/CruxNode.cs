@@ -73,7 +73,7 @@ public sealed class CruxNode : IAsyncDisposable
     /// <summary>The flock as this node sees it. Not before it has started.</summary>
     public IGroupView View => Parts.View;
 
-    /// <summary>Ends with the node; faulted where an invariant broke or the machine lost the node's address, and then the process should not go on.</summary>
+    /// <summary>Ends with the node; faulted where an invariant broke or the machine lost the node's address or socket, and then the process should not go on.</summary>
     public Task Completion => _completion.Task;
 
     /// <summary>Whether the flock's loop turns: what a watchdog asks. False before the start and after the end.</summary>

@@ -15,7 +15,7 @@ internal static class RunCommand
         var command = new Command(
             "run",
             """
-            Makes this machine a node, until SIGTERM or Ctrl-C: then it drains, says goodbye and ends with 0.
+            Makes this machine a node, until SIGTERM, SIGHUP or Ctrl-C: then it drains, says goodbye and ends with 0.
             A second signal ends it at once. Under systemd it tells when it is ready, and keeps the watchdog.
             """);
         flags.AddTo(command);
@@ -59,7 +59,7 @@ internal static class RunCommand
         reporter.Stopping();
         await node.StopAsync(CancellationToken.None);
         reporter.Stopped();
-        // The node ended by itself only where an invariant broke or its address was lost; its own log says which.
+        // The node ended by itself only where an invariant broke or its address or socket was lost; its own log says which.
         return node.Completion.IsFaulted ? ExitCode.Broken : ExitCode.Ok;
     }
 }

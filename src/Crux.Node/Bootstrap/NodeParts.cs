@@ -26,6 +26,7 @@ namespace Crux.Node.Bootstrap;
 internal sealed class NodeParts : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
+    private readonly CancellationTokenSource _closing = new();
     private readonly NodeIdentity _identity;
     private readonly PeerConnections _connections;
     private readonly PeerChannels _channels;
@@ -35,11 +36,13 @@ internal sealed class NodeParts : IAsyncDisposable
     private readonly KeyGenerations _generations;
     private readonly BannedKeys _banned;
     private readonly AddressWatch _addressWatch;
+    private readonly SocketWatch _socketWatch;
     private bool _servicesStopped;
     private Task _following = Task.CompletedTask;
     private Task _telling = Task.CompletedTask;
     private Task _recording = Task.CompletedTask;
-    private Task _watching = Task.CompletedTask;
+    private Task _watchingAddress = Task.CompletedTask;
+    private Task _watchingSocket = Task.CompletedTask;
 
     private NodeParts(
         CruxNodeOptions options, NodeDoors doors, NodeIdentity identity, FlockDriver flock, NodeMemory memory, INodeNetwork network, BootReport boot, OperatorEvents events, LogLevelOverrides levels,
@@ -79,6 +82,7 @@ internal sealed class NodeParts : IAsyncDisposable
             clock.Time, options.KeyPeriod, memory.Keys, book => KeepKeys(options.StateDirectory, book), () => Reeve.Current.Steward == StewardPhase.Ready);
         _banned = new BannedKeys(board, flock, _generations);
         _addressWatch = new AddressWatch(flock.Address, options.Address is { Length: > 0 }, network, clock, new AddressReporter(loggers.CreateLogger(AddressReporter.Category), events));
+        _socketWatch = new SocketWatch(Path.GetFullPath(options.Socket), clock.Time, loggers.CreateLogger(BootReporter.Category), events);
         Local = new LocalHost(
             options.Socket,
             doors.Local,
@@ -220,7 +224,8 @@ internal sealed class NodeParts : IAsyncDisposable
         _telling = TellAlarmsAsync(Flock.WatchEventsAsync(_stopping.Token));
         _recording = Task.WhenAll(RecordAsync(Flock.WatchEventsAsync(_stopping.Token)), _banned.RunAsync(_stopping.Token));
         _following = FollowViewAsync();
-        _watching = _addressWatch.RunAsync(_stopping.Token);
+        _watchingAddress = _addressWatch.RunAsync(_stopping.Token);
+        _watchingSocket = _socketWatch.RunAsync(_closing.Token);
         Flock.Start();
         _generations.Start();
         await Peers.StartAsync(cancellationToken);
@@ -229,6 +234,7 @@ internal sealed class NodeParts : IAsyncDisposable
     /// <summary>Drains, says goodbye to the flock, and closes.</summary>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
+        await _closing.CancelAsync();
         await Local.StopAsync(cancellationToken);
         // The goodbye before the steward ends: the others then know who leads next when their streams break.
         await Flock.StopAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -240,6 +246,7 @@ internal sealed class NodeParts : IAsyncDisposable
     /// <summary>Closes every socket with no goodbye.</summary>
     public async Task AbortAsync()
     {
+        await _closing.CancelAsync();
         await Flock.AbortAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(Peers.AbortAsync(), Local.AbortAsync());
         _channels.Dispose();
@@ -248,21 +255,23 @@ internal sealed class NodeParts : IAsyncDisposable
     /// <summary>Gives everything back; call after <see cref="StopAsync"/> or <see cref="AbortAsync"/>.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync();
+        await Task.WhenAll(_stopping.CancelAsync(), _closing.CancelAsync());
         await Flock.DisposeAsync();
         await StopServicesAsync();
         await Task.WhenAll(_following, _telling, _recording);
-        // Whoever watches over the node has heard of a lost address.
-        await _watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // Whoever watches over the node has heard of a lost address or socket.
+        await Task.WhenAll(_watchingAddress, _watchingSocket).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _channels.Dispose();
         await Task.WhenAll(Peers.DisposeAsync().AsTask(), Local.DisposeAsync().AsTask());
         _generations.Dispose();
         _identity.Dispose();
         _stopping.Dispose();
+        _closing.Dispose();
     }
 
-    /// <summary>Ends as soon as one of the loops does; faulted where an invariant broke or the node's address was lost. Call once all have started.</summary>
-    public async Task WatchOverAsync() => await await Task.WhenAny(Flock.Completion, Heartbeater.Completion, Reeve.Completion, Steward.Completion, Healthminder.Completion, Trust.Completion, _watching);
+    /// <summary>Ends as soon as one of the loops does; faulted where an invariant broke or the node's address or socket was lost. Call once all have started.</summary>
+    public async Task WatchOverAsync() =>
+        await await Task.WhenAny(Flock.Completion, Heartbeater.Completion, Reeve.Completion, Steward.Completion, Healthminder.Completion, Trust.Completion, _watchingAddress, _watchingSocket);
 
     private void KeepKeys(string stateDirectory, KeyBook book)
     {
