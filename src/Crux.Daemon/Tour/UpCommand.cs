@@ -6,6 +6,7 @@ namespace Crux.Daemon.Tour;
 /// <summary><c>fulcrum up</c>: a whole flock in one process, and the story of what it does.</summary>
 internal static class UpCommand
 {
+    private const int HangUp = 1;
     private const int Interrupt = 2;
 
     public static Command Create()
@@ -36,6 +37,19 @@ internal static class UpCommand
     }
 
     private static async Task<int> RunAsync(UpOptions options, CancellationToken cancel)
+    {
+        try
+        {
+            return await PlayAsync(options, cancel);
+        }
+        catch (IOException)
+        {
+            // Not even why it ends can be said: the terminal was closed.
+            return ExitCode.Signalled + HangUp;
+        }
+    }
+
+    private static async Task<int> PlayAsync(UpOptions options, CancellationToken cancel)
     {
         var story = new Story();
         try
