@@ -14,8 +14,9 @@ public sealed class DoctorTests
 
     [Theory]
     [InlineData("10.0.0.1", ProbeOutcome.Answer, ProbeOutcome.Answer, "self")]
-    [InlineData("10.0.0.2", ProbeOutcome.Silence, ProbeOutcome.Silence, "member")]
-    [InlineData("node2", ProbeOutcome.Silence, ProbeOutcome.Silence, "member")]
+    [InlineData("10.0.0.2", ProbeOutcome.Answer, ProbeOutcome.Answer, "member")]
+    [InlineData("node2", ProbeOutcome.Silence, ProbeOutcome.Answer, "member")]
+    [InlineData("node2", ProbeOutcome.Silence, ProbeOutcome.Silence, "no-tcp")]
     [InlineData(Missing, ProbeOutcome.Answer, ProbeOutcome.Answer, "joining")]
     [InlineData("10.9.0.1", ProbeOutcome.Answer, ProbeOutcome.Answer, "out-of-range")]
     [InlineData("10.9.0.2:4000", ProbeOutcome.Answer, ProbeOutcome.Answer, "joining")]
@@ -153,6 +154,7 @@ public sealed class DoctorTests
     public async Task Who_waits_does_not_draw_a_question_to_itself_by_its_name(string name)
     {
         await using var node = await StaticNode.StartAsync(it => it.Keys.Now = new KeyReport { Pending = [new PendingNode(StaticNode.Id(66), name, StaticNode.At(66), default, default)] });
+        node.Desk.Probe = new ProbeResult(ProbeOutcome.Answer, ProbeOutcome.Answer, null);
         Assert.Equal("member", (await node.RunAsync("doctor", name, "--json")).Json.GetProperty("findings")[0].GetProperty("code").GetString());
     }
 

@@ -26,6 +26,11 @@ public sealed class DoctorSignTests
         await SaysAsync(asker, "10.77.0.4", "silent", stopping);
         await SaysAsync(asker, "10.77.0.5", "own-firewall", stopping);
 
+        // A member lets datagrams in, and no connection.
+        await RulesAsync(first, "nft add table inet f && nft add chain inet f i '{ type filter hook input priority 0; }' && nft add rule inet f i tcp dport 23123 tcp flags syn reject with tcp reset", stopping);
+        await SaysAsync(asker, first.Name, "no-tcp", stopping);
+        await RulesAsync(first, "nft delete table inet f", stopping);
+
         // Somebody copies the second machine's disk to the third.
         var copying = flock.Lab.Start("cp", "cp", "-a", first.StateDirectory, copy.StateDirectory);
         Assert.True(await copying.WaitForExitAsync(LabFlock.Patience, stopping) == 0, copying.Story);

@@ -8,11 +8,10 @@ internal static class TcpPath
     /// <summary>A leader that has led for less than this may not have been reached yet.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
-    /// <summary>What to say of a member that answers by UDP and not by TCP; null of any other.</summary>
-    public static Finding? OfMember(Member member, ProbeResult probe) => probe is { Udp: ProbeOutcome.Answer, Tcp: not ProbeOutcome.Answer }
-        ? new("no-tcp", true, $"{member.Address} is {member.Name}, an alive member, and takes no TCP connection from here. While it leads, this node has no steward.",
-            $"Unless it is just starting: {Allow(member)}")
-        : null;
+    /// <summary>What to say of an alive member that takes no TCP connection; null where it does.</summary>
+    public static Finding? OfMember(Member member, ProbeResult probe) => probe.Tcp == ProbeOutcome.Answer
+        ? null
+        : new("no-tcp", true, $"{member.Address} is {member.Name}, an alive member, and {Refusal(probe)}. While it leads, this node has no steward.", Remedy(member, probe));
 
     /// <summary>The elected leader, where that is another node which is alive, and whose steward this one does not have; null otherwise.</summary>
     /// <param name="leaderFor">How long it has led, as far as this node saw.</param>
@@ -29,8 +28,13 @@ internal static class TcpPath
             ? new("no-steward", true, $"{leader.Name} leads and takes TCP connections, but this node is not served by its steward. {Meanwhile}",
                 $"'journalctl -u fulcrum' here tells why. If calls time out, the way may swallow large packets: where 'ping -s 9000 {leader.Address.ToIPAddress()}' gets no answer and a plain ping does, "
                 + "give machines and switches one MTU.")
-            : new("no-steward", true, $"{leader.Name} leads, and takes no TCP connection from here. {Meanwhile}", $"Unless it has just stopped, and another is elected in seconds: {Allow(leader)}");
+            : new("no-steward", true, $"{leader.Name} leads, and {Refusal(probe)}. {Meanwhile}", Remedy(leader, probe));
     }
 
-    private static string Allow(Member member) => $"allow TCP port {member.Address.Port} out of this machine and into {member.Name}; 'nft list ruleset' on each shows what forbids it.";
+    // Nobody is evicted whom others hear: the way between two members may be dead for good.
+    private static string Refusal(ProbeResult probe) => probe.Udp == ProbeOutcome.Answer ? "takes no TCP connection from here" : "answers this node neither by UDP nor by TCP";
+
+    private static string Remedy(Member member, ProbeResult probe) => probe.Udp == ProbeOutcome.Answer
+        ? $"Unless it is just starting: allow TCP port {member.Address.Port} out of this machine and into {member.Name}; 'nft list ruleset' on each shows what forbids it."
+        : $"If it has just stopped, it is gone from the view in seconds. Else look at routes and firewalls between this machine and {member.Name}: UDP and TCP port {member.Address.Port} must pass both ways.";
 }
