@@ -25,6 +25,9 @@ internal sealed class GroupChronicle(IGroupView group, OperatorEvents events, Ti
     private GroupSnapshot? _last;
     private long _leaderSince;
 
+    /// <summary>Where members take turns at one address.</summary>
+    public SharedAddresses Shared { get; } = new(time);
+
     /// <summary>How long this node has been up.</summary>
     public TimeSpan Uptime => time.GetElapsedTime(_started);
 
@@ -99,6 +102,7 @@ internal sealed class GroupChronicle(IGroupView group, OperatorEvents events, Ti
             }
             foreach (var gone in _last?.Members.Where(member => snapshot.Find(member.Id) is null) ?? [])
             {
+                Shared.NoteGone(gone);
                 _former.Remove(gone.Id);
                 _former.Add(gone.Id, gone);
                 if (_former.Count > MaxFormer)

@@ -75,6 +75,7 @@ internal sealed class OperatorService(
         reply.Warnings.Add(outside is null ? OperatorWarnings.OfFlock(reply, view, node.Name, steps, unreachable, LastToLeave(view)) : [outside]);
         reply.Warnings.Add(OperatorWarnings.OfNode(reply, steps, logLevels.List().Count));
         reply.Warnings.Add(StandingShape.Warnings(standing, view));
+        reply.Warnings.Add(chronicle.Shared.Find().TakeLast(1).Select(shared => $"{shared.Finding.What} See 'crux doctor'."));
         return reply;
     }
 
@@ -248,6 +249,8 @@ internal sealed class OperatorService(
         // What a node that is outside has of the leader, and of its count of holders, is from before.
         var isMember = Doctor.WhyOutside(standing, held, node) is null;
         var unserving = isMember ? TcpPath.LeaderOutOfReach(view, registry.Steward, chronicle.LeaderFor) : null;
+        // First, for much else follows from it.
+        reply.Findings.Add(chronicle.Shared.Find().Where(shared => probe is null || shared.Address == address).Select(shared => StandingShape.Of(shared.Finding)));
         if (probe is not null)
         {
             reply.Findings.Add(StandingShape.Of(unserving?.Address == address
