@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -27,6 +28,12 @@ internal sealed class PeerHost : IAsyncDisposable
     /// costs some 10 KB, and Kestrel keeps twice as many for who resets them.
     /// </summary>
     public const int MaxStreamsPerConnection = 64;
+
+    /// <summary>Descriptors that the port leaves to the rest of the node, or a quarter of all if that is more. The runtime alone has some two hundred open.</summary>
+    private const int SparedDescriptors = 512;
+
+    /// <summary>Connections at once where even that many can't be spared.</summary>
+    private const int FewestConnections = 64;
 
     private static readonly TimeSpan HandshakeLimit = TimeSpan.FromSeconds(5);
     // Later than who called: one of both is enough, and pings were a tenth of all that a quiet node sends.
@@ -59,7 +66,6 @@ internal sealed class PeerHost : IAsyncDisposable
             port,
             kestrel =>
             {
-                kestrel.Limits.MaxConcurrentConnections = MaxConnections;
                 kestrel.Limits.Http2.KeepAlivePingDelay = KeepAliveDelay;
                 kestrel.Limits.Http2.KeepAlivePingTimeout = KeepAliveLimit;
                 kestrel.Listen(address.ToEndPoint(), listen =>
@@ -71,10 +77,18 @@ internal sealed class PeerHost : IAsyncDisposable
                     listen.Use(GrpcHost.LetGo);
                 });
             },
-            services,
+            provided =>
+            {
+                provided.AddSingleton<IConnectionListenerFactory>(all => new BoundedListener(ActivatorUtilities.CreateInstance<SocketTransportFactory>(all), PlacesFor(FileLimit.Read())));
+                services(provided);
+            },
             map,
             MaxStreamsPerConnection);
     }
+
+    /// <summary>Connections at once of a process that may open so many files; null for as many as it likes.</summary>
+    public static int PlacesFor(long? fileLimit) =>
+        fileLimit is { } limit ? (int)Math.Clamp(limit - Math.Max(SparedDescriptors, limit / 4), FewestConnections, MaxConnections) : MaxConnections;
 
     /// <summary>Takes the port; nobody can connect yet.</summary>
     /// <exception cref="NodeStartException">It can't be had; the message says what to do.</exception>

@@ -24,6 +24,9 @@ internal sealed class FulcrumProcess : IAsyncDisposable
         }
     }
 
+    /// <summary>How many sockets it has open.</summary>
+    public int Sockets => new DirectoryInfo($"/proc/{_process.Id}/fd").EnumerateFileSystemInfos().Count(entry => entry.LinkTarget?.StartsWith("socket:", StringComparison.Ordinal) == true);
+
     private static string Program => Path.Combine(AppContext.BaseDirectory, "fulcrum");
 
     public static FulcrumProcess Start(string directory, IEnumerable<string> arguments, params (string Key, string Value)[] environment) =>
@@ -33,6 +36,9 @@ internal sealed class FulcrumProcess : IAsyncDisposable
     public static FulcrumProcess StartWithoutPrivileges(string directory, IEnumerable<string> arguments) => Environment.UserName == "root"
         ? Start("setpriv", directory, ["--bounding-set=-dac_override,-dac_read_search", "--inh-caps=-all", Program, .. arguments], [])
         : Start(Program, directory, arguments, []);
+
+    /// <summary>That may have so many files open.</summary>
+    public static FulcrumProcess StartWithFileLimit(int limit, string directory, IEnumerable<string> arguments) => Start("prlimit", directory, [$"--nofile={limit}", Program, .. arguments], []);
 
     private static FulcrumProcess Start(string program, string directory, IEnumerable<string> arguments, (string Key, string Value)[] environment)
     {

@@ -5,8 +5,8 @@ namespace Crux.Daemon.Check;
 /// <summary>What the machine itself offers: a steady clock, room for sockets, enough file descriptors.</summary>
 internal static class MachineCheck
 {
-    /// <summary>One for each connection of a large flock's reeves, and room for local services.</summary>
-    public const int EnoughFileDescriptors = 4096;
+    /// <summary>One for each of ten thousand reeves, and the quarter that their port leaves to the rest of the node.</summary>
+    public const int EnoughFileDescriptors = 16_384;
 
     /// <summary>What the flock asks for its UDP socket.</summary>
     public const int EnoughReceiveBytes = Crux.Node.Confab.UdpConfab.ReceiveBufferBytes;
@@ -14,8 +14,6 @@ internal static class MachineCheck
     private const string ClockPath = "/sys/devices/system/clocksource/clocksource0/current_clocksource";
     private const string ReceivePath = "/proc/sys/net/core/rmem_max";
     private const string InotifyPath = "/proc/sys/fs/inotify/max_user_instances";
-    private const string LimitsPath = "/proc/self/limits";
-    private const string DescriptorLine = "Max open files";
 
     // ASP.NET's ordinary start takes one for each process; a service per core comes near the default of 128 soon.
     private const int EnoughInotify = 128;
@@ -36,11 +34,7 @@ internal static class MachineCheck
 
     private static Finding Descriptors()
     {
-        // "Max open files            1024                 524288               files"
-        var line = File.Exists(LimitsPath) ? File.ReadLines(LimitsPath).FirstOrDefault(line => line.StartsWith(DescriptorLine, StringComparison.Ordinal)) : null;
-        var words = line?[DescriptorLine.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
-        // The runtime raises the soft limit to the hard one at its start.
-        if (words.Length < 2 || !long.TryParse(words[1], NumberStyles.None, CultureInfo.InvariantCulture, out var limit))
+        if (Node.FileLimit.Read() is not { } limit)
             return Finding.Ok("descriptors", "This process may open as many files as it likes.");
         return limit >= EnoughFileDescriptors
             ? Finding.Ok("descriptors", $"This process may open {limit} files.")

@@ -1,0 +1,62 @@
+using System.Net;
+using System.Net.Sockets;
+using Crux.Node.Security;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+
+namespace Crux.Node.Tests.Security;
+
+/// <summary>A flood of connections took all descriptors of a node, and its process died.</summary>
+public sealed class BoundedListenerTests
+{
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task The_next_connection_waits_until_one_is_closed_here_and_not_only_at_its_other_end()
+    {
+        await using var listener = await ListenAsync(places: 1);
+        using var first = await ConnectAsync(listener);
+        using var second = await ConnectAsync(listener);
+        var accepted = (await listener.AcceptAsync(Cancel))!;
+        first.Dispose();
+        await Task.Delay(Timeout.Infinite, accepted.ConnectionClosed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+        // The kernel has it ready: without a bound this would be over before it returns.
+        var next = listener.AcceptAsync(Cancel).AsTask();
+        Assert.False(next.IsCompleted);
+        await accepted.DisposeAsync();
+        await using var taken = await next.WaitAsync(Eventually.Patience, Cancel);
+        Assert.Equal(second.LocalEndPoint, taken!.RemoteEndPoint);
+    }
+
+    [Fact]
+    public async Task A_listener_that_is_full_can_be_stopped()
+    {
+        await using var listener = await ListenAsync(places: 1);
+        using var client = await ConnectAsync(listener);
+        await using var accepted = await listener.AcceptAsync(Cancel);
+        var next = listener.AcceptAsync(Cancel).AsTask();
+        await listener.UnbindAsync(Cancel);
+        Assert.Null(await next.WaitAsync(Eventually.Patience, Cancel));
+    }
+
+    [Theory]
+    [InlineData(256L, 64)]
+    [InlineData(1_024L, 512)]
+    [InlineData(4_096L, 3_072)]
+    [InlineData(65_536L, PeerHost.MaxConnections)]
+    [InlineData(null, PeerHost.MaxConnections)]
+    public void The_nodes_port_leaves_descriptors_to_the_rest(long? fileLimit, int places) => Assert.Equal(places, PeerHost.PlacesFor(fileLimit));
+
+    private static ValueTask<IConnectionListener> ListenAsync(int places) =>
+        new BoundedListener(new SocketTransportFactory(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance), places).BindAsync(new IPEndPoint(IPAddress.Loopback, 0), Cancel);
+
+    private static async Task<Socket> ConnectAsync(IConnectionListener listener)
+    {
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(listener.EndPoint, Cancel);
+        return socket;
+    }
+}
