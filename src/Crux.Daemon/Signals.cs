@@ -35,10 +35,7 @@ internal sealed class Signals : IDisposable
     private void Take(PosixSignalContext context, int number)
     {
         if (Interlocked.Increment(ref _count) > 1)
-        {
-            context.Cancel = true;
             Environment.Exit(ExitCode.Signalled + number);
-        }
         Ask(context);
     }
 
