@@ -38,7 +38,7 @@ internal sealed class TestFlock(ulong seed)
 
     public INodeSignerSource Signers { get; init; } = new HashSignerSource();
 
-    /// <summary>The simulator's stand-in, which tells a wrong frame from a right one and hides nothing: with AES a story takes twice as long. Stories of what an attacker reads or forges set that.</summary>
+    /// <summary>The simulator's stand-in, which tells a wrong frame from a right one and hides nothing: with AES a story takes half as long again. Stories that damage frames, or read them without a key, set AES.</summary>
     public IFrameCipherSource Ciphers { get; init; } = new PlainFrameCipherSource();
 
     /// <summary>What machines say of themselves that are started from now on.</summary>
