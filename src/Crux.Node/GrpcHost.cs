@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Crux.Listening;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;

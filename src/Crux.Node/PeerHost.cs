@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Crux.Listening;
 using Crux.Node.Security;
 using Crux.Services;
 using Microsoft.AspNetCore.Connections;

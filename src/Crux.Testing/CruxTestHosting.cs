@@ -1,5 +1,5 @@
 using Crux.Client;
-using Crux.Node;
+using Crux.Listening;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;

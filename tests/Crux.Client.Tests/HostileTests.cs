@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Crux.Listening;
 using Crux.Protos.Samples;
 using Crux.System.Load;
 using Google.Protobuf;

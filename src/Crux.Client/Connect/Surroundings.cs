@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
+using Crux.Listening;
 
 namespace Crux.Client.Connect;
 

@@ -1,4 +1,5 @@
 using Crux.Client.Connect;
+using Crux.Listening;
 
 namespace Crux.Client.Hosting;
 

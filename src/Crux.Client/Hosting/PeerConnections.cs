@@ -1,4 +1,5 @@
 using Crux.Client.Connect;
+using Crux.Listening;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 

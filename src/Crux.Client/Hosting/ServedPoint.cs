@@ -1,4 +1,5 @@
 using Crux.Client.Connect;
+using Crux.Listening;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,4 +1,4 @@
-using Crux.Client.Hosting;
+using Crux.Listening;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

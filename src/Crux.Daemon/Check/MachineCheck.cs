@@ -1,4 +1,5 @@
 using System.Globalization;
+using Crux.Listening;
 
 namespace Crux.Daemon.Check;
 
@@ -34,7 +35,7 @@ internal static class MachineCheck
 
     private static Finding Descriptors()
     {
-        if (Node.FileLimit.Read() is not { } limit)
+        if (FileLimit.Read() is not { } limit)
             return Finding.Ok("descriptors", "This process may open as many files as it likes.");
         return limit >= EnoughFileDescriptors
             ? Finding.Ok("descriptors", $"This process may open {limit} files.")

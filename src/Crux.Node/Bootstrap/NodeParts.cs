@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Security.Cryptography;
+using Crux.Listening;
 using Crux.Machines.Flock;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Durable;

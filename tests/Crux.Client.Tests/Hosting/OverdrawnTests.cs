@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Crux.Client.Connect;
-using Crux.Services.Tests;
+using Crux.Listening.Tests;
 using Crux.System.Load;
 using Google.Protobuf;
 

@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Crux.Services.Tests;
+namespace Crux.Listening.Tests;
 
 public sealed class HandshakeGuardTests : IDisposable
 {

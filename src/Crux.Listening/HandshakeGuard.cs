@@ -1,4 +1,4 @@
-namespace Crux;
+namespace Crux.Listening;
 
 /// <summary>What stands before a listener's TLS: it bounds how many handshakes strangers get, and how much processor time.</summary>
 /// <remarks>Thread-safe.</remarks>

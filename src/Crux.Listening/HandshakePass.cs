@@ -1,4 +1,4 @@
-namespace Crux;
+namespace Crux.Listening;
 
 /// <summary>A handshake that is under way. Without <see cref="Succeeded"/> its end counts as a failure.</summary>
 /// <remarks>Thread-safe.</remarks>

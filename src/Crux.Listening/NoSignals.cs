@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Hosting;
 
-namespace Crux.Node;
+namespace Crux.Listening;
 
 /// <summary>Leaves signals to the process: what runs inside it stops when its owner says so, in the owner's order.</summary>
 public sealed class NoSignals : IHostLifetime

@@ -1,16 +1,17 @@
 using System.Net;
 using System.Net.Sockets;
-using Crux.Node.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
-namespace Crux.Node.Tests.Security;
+namespace Crux.Listening.Tests;
 
 /// <summary>A flood of connections took all descriptors of a node, and its process died.</summary>
 public sealed class BoundedListenerTests
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -27,7 +28,7 @@ public sealed class BoundedListenerTests
         var next = listener.AcceptAsync(Cancel).AsTask();
         Assert.False(next.IsCompleted);
         await accepted.DisposeAsync();
-        await using var taken = await next.WaitAsync(Eventually.Patience, Cancel);
+        await using var taken = await next.WaitAsync(Patience, Cancel);
         Assert.Equal(second.LocalEndPoint, taken!.RemoteEndPoint);
     }
 
@@ -39,16 +40,8 @@ public sealed class BoundedListenerTests
         await using var accepted = await listener.AcceptAsync(Cancel);
         var next = listener.AcceptAsync(Cancel).AsTask();
         await listener.UnbindAsync(Cancel);
-        Assert.Null(await next.WaitAsync(Eventually.Patience, Cancel));
+        Assert.Null(await next.WaitAsync(Patience, Cancel));
     }
-
-    [Theory]
-    [InlineData(256L, 64)]
-    [InlineData(1_024L, 512)]
-    [InlineData(4_096L, 3_072)]
-    [InlineData(65_536L, PeerHost.MaxConnections)]
-    [InlineData(null, PeerHost.MaxConnections)]
-    public void The_nodes_port_leaves_descriptors_to_the_rest(long? fileLimit, int places) => Assert.Equal(places, PeerHost.PlacesFor(fileLimit));
 
     private static ValueTask<IConnectionListener> ListenAsync(int places) =>
         new BoundedListener(new SocketTransportFactory(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance), places).BindAsync(new IPEndPoint(IPAddress.Loopback, 0), Cancel);

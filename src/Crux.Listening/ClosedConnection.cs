@@ -1,4 +1,4 @@
-namespace Crux;
+namespace Crux.Listening;
 
 /// <summary>
 /// Lets go of connections that are closed and that Kestrel doesn't finish. It waits for good where a caller asked for more streams than it may

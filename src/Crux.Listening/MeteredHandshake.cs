@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 
-namespace Crux;
+namespace Crux.Listening;
 
 /// <summary>A handshake that is under way, and pays for its processor time as it goes. One that succeeds gets a usual price back.</summary>
 /// <remarks>Thread-safe.</remarks>

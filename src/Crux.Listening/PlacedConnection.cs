@@ -3,7 +3,7 @@ using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Crux.Node.Security;
+namespace Crux.Listening;
 
 /// <summary>A connection that has one of <see cref="BoundedListener"/>'s places until its socket is closed, which is later than its end is heard of.</summary>
 internal sealed class PlacedConnection(ConnectionContext inner, SemaphoreSlim free) : ConnectionContext

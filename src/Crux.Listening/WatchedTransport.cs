@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 
-namespace Crux;
+namespace Crux.Listening;
 
 /// <summary>A connection whose bytes reach TLS only while its handshake can pay for them. After the handshake it is the connection itself.</summary>
 internal sealed class WatchedTransport(IDuplexPipe transport, MeteredHandshake handshake) : PipeReader, IDuplexPipe

@@ -1,13 +1,13 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 
-namespace Crux.Node.Security;
+namespace Crux.Listening;
 
 /// <summary>
 /// Listens at one address, and accepts no connection while so many are open: the next ones wait in the kernel, where they cost this process nothing.
 /// Kestrel's own limit accepts first and closes later, and a flood outruns that. A .NET process that has no descriptor left for a new thread dies.
 /// </summary>
-internal sealed class BoundedListener(IConnectionListenerFactory transport, int places) : IConnectionListenerFactory, IConnectionListener
+public sealed class BoundedListener(IConnectionListenerFactory transport, int places) : IConnectionListenerFactory, IConnectionListener
 {
     private readonly SemaphoreSlim _free = new(places);
     private readonly CancellationTokenSource _unbound = new();

@@ -1,4 +1,4 @@
-namespace Crux.Services.Tests;
+namespace Crux.Listening.Tests;
 
 /// <summary>A guard for which handshakes cost what the test says, and nothing else.</summary>
 internal sealed class Spender : IDisposable

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 
-namespace Crux.Services.Tests;
+namespace Crux.Listening.Tests;
 
 public sealed class HandshakeRoomTests
 {

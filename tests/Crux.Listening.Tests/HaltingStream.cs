@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace Crux.Services.Tests;
+namespace Crux.Listening.Tests;
 
 /// <summary>A TLS client's wire that halts in the middle of the handshake: its second write holds the certificates.</summary>
 internal sealed class HaltingStream(Socket socket, Func<Task> beforeSecondWrite) : NetworkStream(socket, ownsSocket: true)

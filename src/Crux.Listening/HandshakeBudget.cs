@@ -1,4 +1,4 @@
-namespace Crux;
+namespace Crux.Listening;
 
 /// <summary>
 /// The processor time that a source may cost in handshakes. To count those that fail is not enough, for who knocks sets the price: by the group of

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Crux.Node;
+namespace Crux.Listening;
 
 /// <summary>How many files and sockets this process may have open.</summary>
 public static class FileLimit

@@ -1,4 +1,4 @@
-namespace Crux;
+namespace Crux.Listening;
 
 /// <summary>
 /// Who may try a handshake now. A handshake costs a server far more than it costs whoever only begins one: so strangers have a place each,

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Crux;
+namespace Crux.Listening;
 
 /// <summary>The processor time of one thread, which .NET tells only for whole processes.</summary>
 internal static class ThreadTime

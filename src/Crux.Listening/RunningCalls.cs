@@ -1,4 +1,4 @@
-namespace Crux;
+namespace Crux.Listening;
 
 /// <summary>How many handlers run for a connection at this moment: what <see cref="ClosedConnection"/> waits for. Thread-safe.</summary>
 public sealed class RunningCalls
