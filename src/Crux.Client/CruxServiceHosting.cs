@@ -1,6 +1,8 @@
 using Crux.Client.Connect;
 using Crux.Client.Hosting;
+using Crux.Listening;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.HostFiltering;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -49,6 +51,7 @@ public static class CruxServiceHosting
         // The empty builder brings no server.
         if (!services.Any(service => service.ServiceType == typeof(IServer)))
             builder.WebHost.UseKestrelCore();
+        services.AddSingleton<IConnectionListenerFactory, BoundedTransport>();
         services.AddOptions<CruxServiceOptions>()
             .Configure<IConfiguration>((options, configuration) => configuration.GetSection(ClientSettings.Section).Bind(options))
             .ValidateDataAnnotations()

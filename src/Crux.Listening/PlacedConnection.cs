@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Crux.Listening;
 
-/// <summary>A connection that has one of <see cref="BoundedListener"/>'s places until its socket is closed, which is later than its end is heard of.</summary>
+/// <summary>A connection that has one of the <see cref="ConnectionPlaces"/> until its socket is closed, which is later than its end is heard of.</summary>
 internal sealed class PlacedConnection(ConnectionContext inner, SemaphoreSlim free) : ConnectionContext
 {
     public override string ConnectionId { get => inner.ConnectionId; set => inner.ConnectionId = value; }

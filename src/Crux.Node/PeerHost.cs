@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using Crux.Listening;
 using Crux.Node.Security;
@@ -9,7 +8,6 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -30,12 +28,6 @@ internal sealed class PeerHost : IAsyncDisposable
     /// </summary>
     public const int MaxStreamsPerConnection = 64;
 
-    /// <summary>Descriptors that the port leaves to the rest of the node, or a quarter of all if that is more. The runtime alone has some two hundred open.</summary>
-    private const int SparedDescriptors = 512;
-
-    /// <summary>Connections at once where even that many can't be spared.</summary>
-    private const int FewestConnections = 64;
-
     private static readonly TimeSpan HandshakeLimit = TimeSpan.FromSeconds(5);
     // Later than who called: one of both is enough, and pings were a tenth of all that a quiet node sends.
     private static readonly TimeSpan KeepAliveDelay = TimeSpan.FromSeconds(45);
@@ -45,13 +37,12 @@ internal sealed class PeerHost : IAsyncDisposable
     private readonly PeerTls _tls;
     private readonly PeerConnections _connections;
     private readonly OperatorConnections _operators;
-    private readonly HandshakeGuard _guard;
     private readonly GrpcHost _host;
 
     public PeerHost(
         NetAddress address, Socket port, PeerTls tls, HandshakeGuard guard, PeerDoor door, PeerConnections connections, OperatorConnections operators, ILoggerFactory loggers, Action<IServiceCollection> services, Action<IEndpointRouteBuilder> map)
     {
-        (_address, _tls, _guard, _connections, _operators) = (address, tls, guard, connections, operators);
+        (_address, _tls, _connections, _operators) = (address, tls, connections, operators);
         var handshake = new TlsHandshakeCallbackOptions
         {
             OnConnection = async context =>
@@ -69,27 +60,19 @@ internal sealed class PeerHost : IAsyncDisposable
             {
                 kestrel.Limits.Http2.KeepAlivePingDelay = KeepAliveDelay;
                 kestrel.Limits.Http2.KeepAlivePingTimeout = KeepAliveLimit;
-                kestrel.Listen(address.ToEndPoint(), listen =>
+                kestrel.Listen(new BoundedEndPoint(address.ToEndPoint(), ConnectionPlaces.Within(FileLimit.Read(), MaxConnections)), listen =>
                 {
                     listen.Protocols = HttpProtocols.Http2;
-                    listen.Use(LetIn);
+                    listen.Use(next => connection => guard.LetInAsync(connection, next));
                     listen.UseHttps(handshake);
                     listen.Use(Track);
                     listen.Use(GrpcHost.LetGo);
                 });
             },
-            provided =>
-            {
-                provided.AddSingleton<IConnectionListenerFactory>(all => new BoundedListener(ActivatorUtilities.CreateInstance<SocketTransportFactory>(all), PlacesFor(FileLimit.Read())));
-                services(provided);
-            },
+            provided => services(provided.AddSingleton<IConnectionListenerFactory, BoundedTransport>()),
             map,
             MaxStreamsPerConnection);
     }
-
-    /// <summary>Connections at once of a process that may open so many files; null for as many as it likes.</summary>
-    public static int PlacesFor(long? fileLimit) =>
-        fileLimit is { } limit ? (int)Math.Clamp(limit - Math.Max(SparedDescriptors, limit / 4), FewestConnections, MaxConnections) : MaxConnections;
 
     /// <summary>Takes the port; nobody can connect yet.</summary>
     /// <exception cref="NodeStartException">It can't be had; the message says what to do.</exception>
@@ -131,23 +114,6 @@ internal sealed class PeerHost : IAsyncDisposable
     private static NodeStartException Explain(NetAddress address, Exception problem) => problem is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse }
         ? new($"TCP {address} is in use: another fulcrum, or another program, has it. `ss -tlpn 'sport = {address.Port}'` names it; stop it, or give another --port or --address.", problem)
         : new($"TCP {address} can't be opened: {problem.Message} Give another --port or --address.", problem);
-
-    private ConnectionDelegate LetIn(ConnectionDelegate next) => async connection =>
-    {
-        // Only a test's network has ends without addresses.
-        using var handshake = connection.RemoteEndPoint is IPEndPoint remote ? _guard.TryBegin(NetAddress.From(remote)) : null;
-        if (handshake is null && connection.RemoteEndPoint is IPEndPoint)
-        {
-            connection.Abort();
-            return;
-        }
-        if (handshake is not null)
-        {
-            connection.Features.Set(handshake);
-            connection.Transport = handshake.Watch(connection.Transport);
-        }
-        await next(connection);
-    };
 
     private ConnectionDelegate Track(ConnectionDelegate next) => async connection =>
     {

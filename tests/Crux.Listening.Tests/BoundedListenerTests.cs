@@ -7,7 +7,7 @@ using Microsoft.Extensions.Options;
 
 namespace Crux.Listening.Tests;
 
-/// <summary>A flood of connections took all descriptors of a node, and its process died.</summary>
+/// <summary>A flood of connections took all descriptors of a node or a service, and its process died.</summary>
 public sealed class BoundedListenerTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -17,7 +17,7 @@ public sealed class BoundedListenerTests
     [Fact]
     public async Task The_next_connection_waits_until_one_is_closed_here_and_not_only_at_its_other_end()
     {
-        await using var listener = await ListenAsync(places: 1);
+        await using var listener = await ListenAsync(new(1));
         using var first = await ConnectAsync(listener);
         using var second = await ConnectAsync(listener);
         var accepted = (await listener.AcceptAsync(Cancel))!;
@@ -35,16 +35,34 @@ public sealed class BoundedListenerTests
     [Fact]
     public async Task A_listener_that_is_full_can_be_stopped()
     {
-        await using var listener = await ListenAsync(places: 1);
+        await using var listener = await ListenAsync(new(1));
         using var client = await ConnectAsync(listener);
         await using var accepted = await listener.AcceptAsync(Cancel);
+        using var waiting = await ConnectAsync(listener);
         var next = listener.AcceptAsync(Cancel).AsTask();
         await listener.UnbindAsync(Cancel);
         Assert.Null(await next.WaitAsync(Patience, Cancel));
     }
 
-    private static ValueTask<IConnectionListener> ListenAsync(int places) =>
-        new BoundedListener(new SocketTransportFactory(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance), places).BindAsync(new IPEndPoint(IPAddress.Loopback, 0), Cancel);
+    [Fact]
+    public async Task Ports_share_their_places_and_one_where_nobody_calls_holds_none()
+    {
+        var places = new ConnectionPlaces(1);
+        await using var quiet = await ListenAsync(places);
+        await using var busy = await ListenAsync(places);
+        var atQuiet = quiet.AcceptAsync(Cancel).AsTask();
+        using var first = await ConnectAsync(busy);
+        var accepted = (await busy.AcceptAsync(Cancel).AsTask().WaitAsync(Patience, Cancel))!;
+        Assert.Equal(0, places.Free.CurrentCount);
+
+        using var second = await ConnectAsync(quiet);
+        await accepted.DisposeAsync();
+        await using var taken = await atQuiet.WaitAsync(Patience, Cancel);
+        Assert.Equal(0, places.Free.CurrentCount);
+    }
+
+    private static ValueTask<IConnectionListener> ListenAsync(ConnectionPlaces places) =>
+        new BoundedTransport(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance).BindAsync(new BoundedEndPoint(new(IPAddress.Loopback, 0), places), Cancel);
 
     private static async Task<Socket> ConnectAsync(IConnectionListener listener)
     {

@@ -11,10 +11,16 @@ internal sealed record Surroundings(TimeProvider Time, Func<NetAddress, Cancella
 {
     private static readonly ConcurrentDictionary<string, Surroundings> Known = new(StringComparer.Ordinal);
 
+    // Descriptors are the process's, however many ports it has.
+    private static readonly Lazy<ConnectionPlaces> PlacesOfProcess = new(() => ConnectionPlaces.Within(FileLimit.Read()));
+
     public static Surroundings Real { get; } = new(TimeProvider.System, ConnectByKernelAsync);
 
     /// <summary>Makes what stands before a listener's TLS, by the clock that it is given.</summary>
     public Func<TimeProvider, HandshakeGuard> NewGuard { get; init; } = time => new HandshakeGuard(time);
+
+    /// <summary>How many connections the listeners may have open together.</summary>
+    public ConnectionPlaces Places { get => field ?? PlacesOfProcess.Value; init; }
 
     public static Surroundings Of(string socket) => Known.GetValueOrDefault(Path.GetFullPath(socket), Real);
 

@@ -49,11 +49,12 @@ internal sealed class PinnedListener : IDisposable
     /// <summary>Where it listens, once it does.</summary>
     public NetAddress Address => _listening?.IPEndPoint is { } bound ? NetAddress.From(bound) : default;
 
-    public void Listen(KestrelServerOptions kestrel, IPEndPoint bind) => kestrel.Listen(bind, listen =>
+    /// <summary>Tells Kestrel of it, whose services must have <see cref="BoundedTransport"/>.</summary>
+    public void Listen(KestrelServerOptions kestrel, IPEndPoint bind) => kestrel.Listen(new BoundedEndPoint(bind, _process.Surroundings.Places), listen =>
     {
         _listening = listen;
         listen.Protocols = HttpProtocols.Http2;
-        listen.Use(LetIn);
+        listen.Use(next => connection => _guard.LetInAsync(connection, next, ServiceTelemetry.CountRefused));
         listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = GreetAsync, HandshakeTimeout = HandshakeLimit });
         listen.Use(Identify);
     });
@@ -63,24 +64,6 @@ internal sealed class PinnedListener : IDisposable
         Keys.Dropped -= EndDropped;
         _connections.Dispose();
     }
-
-    private ConnectionDelegate LetIn(ConnectionDelegate next) => async connection =>
-    {
-        // Only a test's network has ends without addresses.
-        using var handshake = connection.RemoteEndPoint is IPEndPoint remote ? _guard.TryBegin(NetAddress.From(remote)) : null;
-        if (handshake is null && connection.RemoteEndPoint is IPEndPoint)
-        {
-            ServiceTelemetry.CountRefused();
-            connection.Abort();
-            return;
-        }
-        if (handshake is not null)
-        {
-            connection.Features.Set(handshake);
-            connection.Transport = handshake.Watch(connection.Transport);
-        }
-        await next(connection);
-    };
 
     private ConnectionDelegate Identify(ConnectionDelegate next) => connection =>
     {
