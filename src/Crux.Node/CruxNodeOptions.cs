@@ -1,5 +1,6 @@
 using System.Text;
 using Crux.Machines.Flock.Authority;
+using Crux.Machines.Registry;
 using Crux.Node.Confab;
 
 namespace Crux.Node;
@@ -76,6 +77,9 @@ public sealed class CruxNodeOptions
     /// Time after which this machine's processes replace their keys, give or take a tenth. Default 24 h; from 1 min to 30 days.
     /// </summary>
     public TimeSpan KeyPeriod { get; set; } = TimeSpan.FromHours(24);
+
+    /// <summary>No operator's matter: tests change it.</summary>
+    internal StewardOptions Steward { get; set; } = new();
 
     /// <summary>Names the flock among others: <c>bloc/name</c>.</summary>
     public string FlockId => $"{Bloc}/{Flock}";

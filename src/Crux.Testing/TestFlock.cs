@@ -297,6 +297,8 @@ public sealed class TestFlock : IAsyncDisposable
             Socket = Path.Combine(home, "reeve.sock"),
             // Never this computer's own, whatever the test's author has there.
             Identities = identities,
+            // Played time outruns real handshakes, and no way is cut here for connections alone.
+            Steward = new() { IsolationLimit = TimeSpan.FromDays(1_000) },
         };
         options.Configure(number, its);
         return new TestNode(this, machine, its, options.Logs(machine.Name));

@@ -114,6 +114,18 @@ public sealed partial class FlockMachine
         return _refounding.Plan();
     }
 
+    /// <summary>Has the voters elect another, since nobody reaches this leader's TCP port. This node stays a member and a voter.</summary>
+    /// <returns>False where it goes on: it does not lead, its voters are changing, none of them is here, or it stepped down within ten minutes already.</returns>
+    public bool StepDown(Instant now, FlockOutbox outbox)
+    {
+        if (_hasLeft)
+            return false;
+        Enter(now, outbox);
+        var isDone = _election.StepDown();
+        Step();
+        return isDone;
+    }
+
     /// <summary>Gives up all members that are unreachable, without waiting for a majority: whoever says so knows that they will not come back.</summary>
     /// <returns>How many those were.</returns>
     public int AcceptLoss(Instant now, FlockOutbox outbox)

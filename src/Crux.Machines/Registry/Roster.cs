@@ -21,6 +21,9 @@ internal sealed class Roster
     /// <summary>The open streams, ordered.</summary>
     public ImmutableArray<ulong> Streams => [.. _byStream.Keys.Order()];
 
+    /// <summary>Whether a node other than this one has a stream open.</summary>
+    public bool HasStreamBeside(NodeId node) => _byStream.Values.Any(reeve => reeve.Node != node);
+
     /// <summary>What is known of a node's reeve.</summary>
     public Attendance Of(NodeId node)
     {

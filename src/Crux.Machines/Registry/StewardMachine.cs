@@ -18,6 +18,7 @@ public sealed class StewardMachine
     private readonly Announcements _announcements;
     private readonly UnconfirmedEntries _unconfirmed = new();
     private readonly SharedNames _names = new();
+    private readonly Isolation _isolation;
     private GroupSnapshot _view;
     private bool _isRebuilding = true;
 
@@ -25,7 +26,7 @@ public sealed class StewardMachine
     public StewardMachine(Instant now, GroupSnapshot view, StewardOptions options, Inheritance? inheritance = null)
     {
         (_view, _token, _options) = (view, view.Token, options);
-        _admission = new Admission(options);
+        (_admission, _isolation) = (new Admission(options), new Isolation(options.IsolationLimit));
         _readyBy = now + options.RebuildTime(view.Members.Length);
         Phase = inheritance is null ? StewardPhase.Rebuilding : StewardPhase.Ready;
         _announcements = new Announcements(_token, _table, options.GatherPeriod, gathers: inheritance is null);
@@ -37,6 +38,7 @@ public sealed class StewardMachine
             _table.Put(entry);
         }
         _roster.Review(view);
+        CheckReached(now);
     }
 
     /// <summary>What orders its words.</summary>
@@ -65,7 +67,7 @@ public sealed class StewardMachine
 
     /// <summary>When <see cref="Tick"/> has something to do next.</summary>
     public Instant NextDeadline => Instant.Min(
-        _unconfirmed.NextDeadline, _isRebuilding ? Instant.Min(_readyBy, _announcements.NextDeadline) : Instant.Never);
+        Instant.Min(_unconfirmed.NextDeadline, _isolation.Due), _isRebuilding ? Instant.Min(_readyBy, _announcements.NextDeadline) : Instant.Never);
 
     /// <summary>Takes a newer view of the same term. What ran on nodes that have left it goes in one event.</summary>
     public void See(Instant now, GroupSnapshot view, StewardOutbox outbox)
@@ -83,6 +85,7 @@ public sealed class StewardMachine
         _roster.Review(view);
         _announcements.Publish(now, [], removed, outbox);
         CheckReady(now, outbox);
+        CheckReached(now);
     }
 
     /// <summary>A reeve opens its stream; an older one of the same node is ended. False where the view doesn't hold the node.</summary>
@@ -97,15 +100,18 @@ public sealed class StewardMachine
             Detach(reeve);
         }
         _roster.Open(reeve, stream);
+        if (node != _view.Self)
+            _isolation.End();
         outbox.Send(Standing, [stream]);
         return true;
     }
 
     /// <summary>A stream is gone. Its node's entries stay: the flock says when a node is dead.</summary>
-    public void Close(ulong stream)
+    public void Close(Instant now, ulong stream)
     {
         if (_roster.TryFind(stream, out var reeve))
             Detach(reeve);
+        CheckReached(now);
     }
 
     /// <summary>Takes a report. A stream that has ended is not heard.</summary>
@@ -129,14 +135,17 @@ public sealed class StewardMachine
                 break;
         }
         CheckReady(now, outbox);
+        if (reeve.Stream == 0)
+            CheckReached(now);
     }
 
-    /// <summary>Ends the rebuilding when its time is over, tells until then what was gathered, and drops what nobody has confirmed in time.</summary>
+    /// <summary>Ends the rebuilding when its time is over, tells until then what was gathered, drops what nobody has confirmed in time, and says where nobody reaches it.</summary>
     public void Tick(Instant now, StewardOutbox outbox)
     {
         _announcements.Publish(now, [], [.. _unconfirmed.TakeDue(now).Select(entry => GoneEntry.Failed(entry, GoneEntry.NotBack))], outbox);
         CheckReady(now, outbox);
         _announcements.Tick(now, outbox);
+        outbox.IsIsolated |= _isolation.TakeDue(now);
     }
 
     private void Take(Instant now, Attendance reeve, SnapshotReport snapshot, StewardOutbox outbox)
@@ -283,6 +292,9 @@ public sealed class StewardMachine
         reeve.Follows = new SortedSet<string>(StringComparer.Ordinal);
         _roster.Close(reeve);
     }
+
+    private void CheckReached(Instant now) =>
+        _isolation.See(now, !_roster.HasStreamBeside(_view.Self) && _view.Members.Any(member => member.Id != _view.Self && member.Status == MemberStatus.Alive));
 
     private void CheckReady(Instant now, StewardOutbox outbox)
     {

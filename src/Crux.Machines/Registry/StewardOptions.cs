@@ -28,6 +28,12 @@ public sealed record StewardOptions
     [TimeSpanRange("00:00:00", "00:01:00")]
     public TimeSpan RestartGrace { get; set; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>
+    /// How long a steward that no other node reaches goes on, while others are alive, before its node gives up the lead. Default 20 s; from 100 ms to 1,000 days.
+    /// </summary>
+    [TimeSpanRange("00:00:00.100", "1000.00:00:00")]
+    public TimeSpan IsolationLimit { get; set; } = TimeSpan.FromSeconds(20);
+
     /// <summary>The most entries that the steward holds. Default 1,000,000; from 1 to 10,000,000.</summary>
     [Range(1, 10_000_000)]
     public int MaxEntries { get; set; } = 1_000_000;

@@ -18,12 +18,16 @@ public sealed class StewardOutbox
     /// <summary>What came, changed and went, in the order in which the registry took it in.</summary>
     public IReadOnlyList<RegistryNews> News => _news;
 
+    /// <summary>No other node has reached the steward for <see cref="StewardOptions.IsolationLimit"/>: another should lead.</summary>
+    public bool IsIsolated { get; internal set; }
+
     /// <summary>Empties it for the next call.</summary>
     public void Clear()
     {
         _messages.Clear();
         _ends.Clear();
         _news.Clear();
+        IsIsolated = false;
     }
 
     internal void Send(StewardPush push, ImmutableArray<ulong> streams) => _messages.Add(new StewardMessage(push, streams));

@@ -72,7 +72,7 @@ internal sealed class NodeParts : IAsyncDisposable
         Heartbeater = new HeartbeaterDriver(flock, options.FlockId, new HealthOptions(), clock, loggers);
         Reeve = new ReeveDriver(flock, Heartbeater, _channels, new ReeveOptions(), clock, loggers);
         Healthminder = new HealthminderDriver(flock, _channels, new HealthHistoryOptions(), memory.History, clock, loggers);
-        Steward = new StewardDriver(flock, Reeve, Healthminder, new StewardOptions(), clock, loggers);
+        Steward = new StewardDriver(flock, Reeve, Healthminder, options.Steward, clock, loggers) { Isolated = () => Unheeded(flock.StepDownAsync()) };
         var board = new RuleBoard();
         _audit = new AuditTrail(memory.Audit.Kept, memory.Audit.Append, memory.Audit.Problem, clock.Time);
         // What a crash kept from the record the flock's machine still remembers.
@@ -144,9 +144,11 @@ internal sealed class NodeParts : IAsyncDisposable
 
     public OperatorEvents Events { get; }
 
-    // Refused only where the node stops, or where many ask already: then who asks comes again.
-    private void Seek(IReadOnlyList<NetAddress> hosts, bool everybody) =>
-        _ = Flock.SeekAsync(hosts, everybody).ContinueWith(static asked => asked.Exception, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+    private void Seek(IReadOnlyList<NetAddress> hosts, bool everybody) => Unheeded(Flock.SeekAsync(hosts, everybody));
+
+    // A question to the flock is refused only where the node stops, or where many ask already: then who asks comes again.
+    private static void Unheeded(Task question) =>
+        _ = question.ContinueWith(static asked => asked.Exception, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
     /// <summary>Reads the node's files and takes its ports; nothing is sent yet.</summary>
     /// <exception cref="NodeStartException">The options, a file or the network don't allow it; the message says what to do.</exception>
@@ -356,7 +358,7 @@ internal sealed class NodeParts : IAsyncDisposable
                     await RelearnOperatorsAsync();
                     await Trust.EnterAsync(birth.Uuid, _stopping.Token);
                 }
-                if (one is NameTaken or AttributesHeldBack or CloneSeen or PutAside or PartitionSeen or SelfStalled or SelfLagging or SelfEvicted or ForeignFlock or FlockSealed)
+                if (one is NameTaken or AttributesHeldBack or CloneSeen or PutAside or PartitionSeen or SelfStalled or SelfLagging or SelfEvicted or SteppedDown or ForeignFlock or FlockSealed)
                     Events.Publish("alarm", one.Text);
             }
         }

@@ -148,6 +148,10 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
         return missing;
     });
 
+    /// <summary>Has another node lead, as <see cref="FlockMachine.StepDown"/> says.</summary>
+    /// <exception cref="InvalidOperationException">The node stops, or 64 questions wait already.</exception>
+    public Task<bool> StepDownAsync() => AskAsync((machine, now, outbox) => machine.StepDown(now, outbox));
+
     /// <summary>Begins to look for the flock. Calls after the first do nothing.</summary>
     public void Start()
     {

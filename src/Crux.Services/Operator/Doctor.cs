@@ -41,6 +41,8 @@ internal static class Doctor
         var isKeptOut = WhyOutside(standing, keys, node) is not null;
         if (!isKeptOut && VoterShortage.Of(standing) is { } shortage)
             yield return shortage;
+        if (TcpPath.OfSteppedDown(standing, node) is { } steppedDown)
+            yield return steppedDown;
         if (keys.Pending is [var first, .. var others])
         {
             yield return new("approval-pending", true, $"{first.Name} at {first.Address}{(others.IsEmpty ? " has" : $" and {others.Length} more have")} asked to be let in.",

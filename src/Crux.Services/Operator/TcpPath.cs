@@ -1,3 +1,4 @@
+using Crux.Machines.Flock.Events;
 using Crux.Protos;
 
 namespace Crux.Services.Operator;
@@ -30,6 +31,13 @@ internal static class TcpPath
                 + "give machines and switches one MTU.")
             : new("no-steward", true, $"{leader.Name} leads, and {Refusal(probe)}. {Meanwhile}", Remedy(leader, probe));
     }
+
+    /// <summary>What to say where this node has given up the lead of late; null where it hasn't.</summary>
+    public static Finding? OfSteppedDown(FlockStanding standing, NodeFacts node) => standing.Election is { } election && standing.ReadAt < election.ReluctantUntil
+        ? new("stepped-down", true, new SteppedDown(node.Address.Port).Text,
+            $"'crux doctor {node.Name}' on another member tells whether that is still so. Allow TCP port {node.Address.Port} into this machine and out of the others; 'nft list ruleset' on each shows what forbids it. "
+            + "This is told for ten minutes.")
+        : null;
 
     // Nobody is evicted whom others hear: the way between two members may be dead for good.
     private static string Refusal(ProbeResult probe) => probe.Udp == ProbeOutcome.Answer ? "takes no TCP connection from here" : "answers this node neither by UDP nor by TCP";

@@ -56,6 +56,9 @@ public sealed class StewardDriver : IAsyncDisposable
         _status = new Newest<StewardStatus>(_loop, StewardStatus.Idle);
     }
 
+    /// <summary>Called from the loop each time that no other node has reached it for <see cref="StewardOptions.IsolationLimit"/>; must not wait.</summary>
+    public Action? Isolated { get; init; }
+
     /// <summary>How it stands.</summary>
     public StewardStatus Current => _status.Value;
 
@@ -146,10 +149,10 @@ public sealed class StewardDriver : IAsyncDisposable
         try
         {
             await _loop.PostAsync(
-                _ =>
+                now =>
                 {
                     _streams.Remove(stream.Id);
-                    _machine?.Close(stream.Id);
+                    _machine?.Close(now, stream.Id);
                     stream.Dispose();
                 },
                 CancellationToken.None);
@@ -275,6 +278,8 @@ public sealed class StewardDriver : IAsyncDisposable
         foreach (var end in _outbox.Ends)
             End(end);
         _healthminder.Tell(_clock.Now(), _machine!, _outbox.News);
+        if (_outbox.IsIsolated)
+            Isolated?.Invoke();
         _outbox.Clear();
         Publish();
     }
@@ -283,7 +288,7 @@ public sealed class StewardDriver : IAsyncDisposable
     {
         if (!_streams.Remove(end.Stream, out var stream))
             return;
-        _machine?.Close(end.Stream);
+        _machine?.Close(_clock.Now(), end.Stream);
         stream.End(end);
         _reporter.Ended(stream.Node, end);
     }

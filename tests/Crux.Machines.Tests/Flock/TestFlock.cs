@@ -145,6 +145,14 @@ internal sealed class TestFlock(ulong seed)
         return problem;
     }
 
+    /// <summary>As its steward asks where nobody reaches it; false where the node goes on as before.</summary>
+    public bool StepDown(TestNode node)
+    {
+        var isDone = node.Machine.StepDown(Now, node.Outbox);
+        Flush(node);
+        return isDone;
+    }
+
     /// <summary>What a node has on disk; it outlives the node.</summary>
     public FlockMemory DiskOf(NodeId id) => _disks.TryGetValue(id, out var disk) ? disk : _disks[id] = new FlockMemory();
 

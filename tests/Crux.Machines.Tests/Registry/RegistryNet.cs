@@ -174,7 +174,7 @@ internal sealed class RegistryNet
     {
         if (!_links.Remove(link))
             return false;
-        link.Steward.Close(link.Id);
+        link.Steward.Close(Now, link.Id);
         Abandon(link);
         return true;
     }

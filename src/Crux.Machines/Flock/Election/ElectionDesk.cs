@@ -2,6 +2,7 @@ using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Durable;
 using Crux.Machines.Flock.Election.Fenced;
+using Crux.Machines.Flock.Events;
 using Crux.Machines.Flock.Gossip;
 using Crux.Machines.Flock.Keys;
 using Crux.Machines.Flock.Membership;
@@ -59,6 +60,7 @@ internal sealed class ElectionDesk
         _election.Memory.Lineage, _election.Memory.IsBorn, _election.Memory.Term, _election.Mandate?.Term ?? 0, LeaseUntil, _watch.Report(_election.Memory.Set))
     {
         UnledSince = _election.Memory.IsBorn ? _watch.UnledSince : null,
+        ReluctantUntil = _election.ReluctantUntil,
     };
 
     /// <summary>Until when this node may act as the one leader.</summary>
@@ -140,6 +142,16 @@ internal sealed class ElectionDesk
         LetOneLeadProvisionally();
         _watch.Tick();
         ShowFence();
+    }
+
+    /// <summary>Hands the lead over and stays; false where that can't be now.</summary>
+    public bool StepDown()
+    {
+        if (!_election.TryHandOver(_state.Now, Roll.HeirOf(_election, _state.Id)))
+            return false;
+        _state.Raise(new SteppedDown(_state.Self.Address.Port));
+        Drain();
+        return true;
     }
 
     /// <summary>This process is about to end.</summary>

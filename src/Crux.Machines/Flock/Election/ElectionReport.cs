@@ -14,6 +14,9 @@ public sealed record ElectionReport(Id128 Lineage, bool IsBorn, ulong Term, ulon
     /// <summary>Since when this node has followed no elected leader of its lineage; null while it follows one, or there never was one.</summary>
     public Instant? UnledSince { get; init; }
 
+    /// <summary>Until when this node lets the other voters stand first, because it stepped down; past where it never did.</summary>
+    public Instant ReluctantUntil { get; init; }
+
     /// <summary>The voters that are here.</summary>
     public int VotersHere
     {

@@ -53,7 +53,7 @@ public sealed class ElectionChaosStories
     private static void Disturb(ElectionNet net, SeededRandom chance)
     {
         var node = chance.Next(3) == 0 && net.Fenced.FirstOrDefault() is { } leader ? leader : net.Nodes[chance.Next(net.Nodes.Count)];
-        switch (chance.Next(9))
+        switch (chance.Next(11))
         {
             case 0 when node.Machine is not null:
                 net.Crash(node);
@@ -71,6 +71,9 @@ public sealed class ElectionChaosStories
                 break;
             case 5:
                 node.Island ^= 1;
+                break;
+            case >= 9 when node is { Machine: not null, IsPaused: false }:
+                net.HandOver(node);
                 break;
             case >= 6 when node is { Machine: not null, IsPaused: false }:
                 if (chance.Next(2) == 0)

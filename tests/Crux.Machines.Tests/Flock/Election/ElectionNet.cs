@@ -89,6 +89,8 @@ internal sealed class ElectionNet
         Crash(node);
     }
 
+    public void HandOver(ElectionNode node) => Do(node, machine => machine.TryHandOver(node.ClockAt(Now), HeirOf(node, node)));
+
     public void Resume(ElectionNode node)
     {
         node.IsPaused = false;

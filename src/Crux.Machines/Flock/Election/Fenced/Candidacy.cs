@@ -18,6 +18,8 @@ internal sealed class Candidacy(FencedElection election, NodeId self, SeededRand
             if (!election.IsVoter || election.IsRetiring || _standAt == Instant.Never)
                 return Instant.Never;
             var from = Instant.Max(Instant.Max(_standAt, election.PromiseUntil), election.QuietUntil);
+            if (from < election.ReluctantUntil)
+                from += ElectionRules.Reluctance;
             return election.IsLeaderSeen ? from + ElectionRules.Neglect : from;
         }
     }

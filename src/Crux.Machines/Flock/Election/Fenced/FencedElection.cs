@@ -61,6 +61,9 @@ internal sealed class FencedElection
     /// <summary>Whether this process is about to end: it still answers, and does not stand any more.</summary>
     public bool IsRetiring { get; private set; }
 
+    /// <summary>Until when this node, which handed the lead over, lets the others stand first.</summary>
+    public Instant ReluctantUntil { get; private set; }
+
     /// <summary>Whether the leader has said that it can.</summary>
     public bool IsSpared => _elector.IsSpared;
 
@@ -252,17 +255,23 @@ internal sealed class FencedElection
     public void Leave(Instant now, NodeId heir)
     {
         Now = now;
+        // The stamp names the voters that this node will know when it is back: while some are on their way to the disk, nobody can say.
         if (Role == ElectionRole.Leading)
-        {
-            Mandate!.End(Now);
-            // The voters that this node will know when it is back: while some are on their way to the disk, nobody can say.
-            var stamp = Durable == Written ? Memory.Set.Stamp : default;
-            foreach (var voter in Others)
-                Letters.Add(new(voter, Compose(ElectionMessageKind.Lease, ElectionFlags.Abdicates, Mandate.Sequence, heir, VoterSet.None with { Stamp = stamp })));
-            Become(ElectionRole.Follower);
-        }
+            _incumbent.Abdicate(heir, Durable == Written ? Memory.Set.Stamp : default);
         else if (IsVoter)
             _elector.Leave();
+    }
+
+    /// <summary>A leader makes way for <paramref name="heir"/> and stays a voter; false where it has none, does not lead, changes its voters, or is still reluctant from the last time.</summary>
+    public bool TryHandOver(Instant now, NodeId heir)
+    {
+        Now = now;
+        if (Role != ElectionRole.Leading || heir == default || Mandate!.Former is not null || now < ReluctantUntil)
+            return false;
+        ReluctantUntil = now + ElectionRules.ReluctantSpell;
+        // No stamp: with one, the other of two voters would take this node's vote for left to it, and the node for gone.
+        _incumbent.Abdicate(heir, stamp: default);
+        return true;
     }
 
     /// <summary>A node has left by its own word: whoever had promised it support is free, and the heir stands at once.</summary>

@@ -68,6 +68,15 @@ internal sealed class Incumbent(FencedElection election, Candidacy candidacy, No
         }
     }
 
+    /// <summary>Ends the lease, and frees the voters of their promises.</summary>
+    public void Abdicate(NodeId heir, SetStamp stamp)
+    {
+        Mandate!.End(election.Now);
+        foreach (var voter in election.Others)
+            election.Letters.Add(new(voter, election.Compose(ElectionMessageKind.Lease, ElectionFlags.Abdicates, Mandate.Sequence, heir, VoterSet.None with { Stamp = stamp })));
+        election.Become(ElectionRole.Follower);
+    }
+
     public void OnTerm(ulong term) => _refusedIn = Math.Max(_refusedIn, term);
 
     public void OnSupport(Voter from, ElectionMessage message)
