@@ -23,5 +23,13 @@ internal static class RpcFault
     /// <summary>The node is going away.</summary>
     public static RpcException Stopping() => Fault(StatusCode.Unavailable, "This node is stopping.");
 
+    /// <summary>Why a call to another node failed, in a sentence for the log. Of one that this side gave up gRPC says nothing, or only that.</summary>
+    public static string Why(Exception failure) => failure switch
+    {
+        RpcException { StatusCode: StatusCode.Cancelled or StatusCode.DeadlineExceeded } or OperationCanceledException => "It did not answer in time.",
+        RpcException rpc => rpc.Status.Detail,
+        _ => failure.Message,
+    };
+
     private static RpcException Fault(StatusCode code, string message) => new(new Status(code, message));
 }

@@ -69,7 +69,7 @@ internal sealed class HealthminderLink(IGroupView view, IPeers peers, MonotonicC
             catch (Exception exception) when (!ended.IsCancellationRequested)
             {
                 // Whatever goes wrong on the way to another node, this one goes on trying.
-                reporter.FollowFailed(leader, exception is RpcException rpc ? rpc.Status.Detail : exception.Message);
+                reporter.FollowFailed(leader, RpcFault.Why(exception));
             }
             finally
             {
@@ -128,7 +128,7 @@ internal sealed class HealthminderLink(IGroupView view, IPeers peers, MonotonicC
             }
             catch (Exception exception) when (!ended.IsCancellationRequested)
             {
-                reporter.FetchFailed(voter, exception is RpcException rpc ? rpc.Status.Detail : exception.Message);
+                reporter.FetchFailed(voter, RpcFault.Why(exception));
                 if (exception is RpcException { StatusCode: StatusCode.FailedPrecondition })
                     refusing.Add(voter);
             }

@@ -89,14 +89,10 @@ internal sealed class StewardLink(
                 await AttendOnceAsync(leader, ended);
                 why = "It ended the stream.";
             }
-            catch (RpcException exception)
-            {
-                (why, isRefused) = (exception.Status.Detail, exception.StatusCode == StatusCode.FailedPrecondition);
-            }
             catch (Exception exception)
             {
                 // Whatever goes wrong on the way to another node, this one goes on trying.
-                why = exception.Message;
+                (why, isRefused) = (RpcFault.Why(exception), exception is RpcException { StatusCode: StatusCode.FailedPrecondition });
             }
             if (ended.IsCancellationRequested)
                 return;

@@ -267,7 +267,7 @@ public sealed class TrustDriver : IAsyncDisposable
         }
         catch (Exception problem) when (problem is RpcException or OperationCanceledException or InvalidOperationException or IOException)
         {
-            _reporter.NotFetched(node, problem.Message);
+            _reporter.NotFetched(node, RpcFault.Why(problem));
         }
         authority ??= new FlockAuthority("", "", 0, 0, default);
         try

@@ -21,7 +21,7 @@ internal sealed partial class TrustReporter(ILoggerFactory loggers)
     [LoggerMessage(EventId = 1502, Level = LogLevel.Error, Message = "The rules hold, and are not on disk: a restart now would come back with older ones. It is tried again.")]
     private partial void LogNotKept(Exception problem);
 
-    [LoggerMessage(EventId = 1503, Level = LogLevel.Debug, Message = "Node {Node} did not send the rules: {Problem}.")]
+    [LoggerMessage(EventId = 1503, Level = LogLevel.Debug, Message = "Node {Node} did not send the rules: {Problem}")]
     private partial void LogNotFetched(NodeId node, string problem);
 
     [LoggerMessage(EventId = 1504, Level = LogLevel.Warning, Message = "Node {Node} sent rules that the operator did not sign.")]
