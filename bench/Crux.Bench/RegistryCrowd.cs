@@ -51,7 +51,7 @@ internal sealed class RegistryCrowd
         for (var number = 1; number <= Nodes; number++)
         {
             var stream = (ulong)number;
-            steward.Open(stream, Id(number), outbox);
+            steward.Open(now, stream, Id(number), outbox);
             steward.Receive(now, stream, new SnapshotReport(_entries[number - 1], 0) { Life = stream }, outbox);
             steward.Receive(now, stream, new InterestReport([Watched], Refresh: false), outbox);
             flush(outbox);

@@ -21,8 +21,11 @@ internal sealed class Roster
     /// <summary>The open streams, ordered.</summary>
     public ImmutableArray<ulong> Streams => [.. _byStream.Keys.Order()];
 
-    /// <summary>Whether a node other than this one has a stream open.</summary>
-    public bool HasStreamBeside(NodeId node) => _byStream.Values.Any(reeve => reeve.Node != node);
+    /// <summary>How many those are.</summary>
+    public int StreamCount => _byStream.Count;
+
+    /// <summary>Whether one of them is this node's.</summary>
+    public bool HasStream(NodeId node) => _reeves.TryGetValue(node, out var reeve) && reeve.Stream != 0;
 
     /// <summary>What is known of a node's reeve.</summary>
     public Attendance Of(NodeId node)

@@ -89,7 +89,7 @@ public sealed class StewardMachine
     }
 
     /// <summary>A reeve opens its stream; an older one of the same node is ended. False where the view doesn't hold the node.</summary>
-    public bool Open(ulong stream, NodeId node, StewardOutbox outbox)
+    public bool Open(Instant now, ulong stream, NodeId node, StewardOutbox outbox)
     {
         if (_view.Find(node) is null)
             return false;
@@ -100,8 +100,7 @@ public sealed class StewardMachine
             Detach(reeve);
         }
         _roster.Open(reeve, stream);
-        if (node != _view.Self)
-            _isolation.End();
+        CheckReached(now);
         outbox.Send(Standing, [stream]);
         return true;
     }
@@ -293,8 +292,12 @@ public sealed class StewardMachine
         _roster.Close(reeve);
     }
 
-    private void CheckReached(Instant now) =>
-        _isolation.See(now, !_roster.HasStreamBeside(_view.Self) && _view.Members.Any(member => member.Id != _view.Self && member.Status == MemberStatus.Alive));
+    private void CheckReached(Instant now)
+    {
+        var hasOwn = _roster.HasStream(_view.Self);
+        var isReached = _roster.StreamCount > (hasOwn ? 1 : 0);
+        _isolation.See(now, !isReached && _view.Members.Any(member => member.Id != _view.Self && member.Status == MemberStatus.Alive), hasOwn);
+    }
 
     private void CheckReady(Instant now, StewardOutbox outbox)
     {

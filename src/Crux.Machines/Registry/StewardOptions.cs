@@ -29,7 +29,8 @@ public sealed record StewardOptions
     public TimeSpan RestartGrace { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How long a steward that no other node reaches goes on, while others are alive, before its node gives up the lead. Default 20 s; from 100 ms to 1,000 days.
+    /// How long a steward that no other node reaches goes on, while others are alive, before its node gives up the lead; six times as long where not even its own reeve does.
+    /// Default 20 s; from 100 ms to 1,000 days.
     /// </summary>
     [TimeSpanRange("00:00:00.100", "1000.00:00:00")]
     public TimeSpan IsolationLimit { get; set; } = TimeSpan.FromSeconds(20);

@@ -111,7 +111,7 @@ public sealed class StewardDriver : IAsyncDisposable
                         return false;
                     _streams.Add(stream.Id, stream);
                     var isTaken = false;
-                    Step(() => isTaken = _machine!.Open(stream.Id, node, _outbox));
+                    Step(() => isTaken = _machine!.Open(now, stream.Id, node, _outbox));
                     if (!isTaken)
                         _streams.Remove(stream.Id);
                     return isTaken;

@@ -359,7 +359,7 @@ public sealed class HealthminderMachineTests
     {
         var steward = new StewardMachine(default, Group.Of(Group.Node(1)) with { Leader = Group.Id(1), Token = new GroupToken(1, 1, 0) }, new StewardOptions());
         var outbox = new StewardOutbox();
-        steward.Open(1, Group.Id(1), outbox);
+        steward.Open(default, 1, Group.Id(1), outbox);
         steward.Receive(default, 1, new SnapshotReport([Group.Entry(1, "galumph2_3", "id")], 0), outbox);
         steward.Receive(default, 1, new ChangeReport([Group.Entry(1, "galumph2_4", "id")], [], 1), outbox);
         foreach (var news in outbox.News)

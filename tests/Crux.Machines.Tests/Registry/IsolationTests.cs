@@ -18,6 +18,16 @@ public sealed class IsolationTests
     [Fact]
     public void A_steward_that_only_its_own_reeve_reaches_says_so_every_twenty_seconds() => Assert.Equal([20, 40, 60], ToldUntil(70));
 
+    /// <summary>Of fifty daemons that were started at once on two cores, the first leader stepped down for no fault of its own.</summary>
+    [Fact]
+    public void One_that_not_even_its_own_reeve_reaches_waits_two_minutes_or_until_that_one_has_come()
+    {
+        _steward.Close(_now, 1);
+        Assert.Equal([120], ToldUntil(150));
+        Attend(1);
+        Assert.Equal([170], ToldUntil(180));
+    }
+
     [Fact]
     public void One_other_reeve_is_enough()
     {
@@ -67,7 +77,7 @@ public sealed class IsolationTests
 
     private static GroupSnapshot Led(params Member[] others) => Group.Of([Group.Node(1), .. others]) with { Leader = Group.Id(1), Token = new GroupToken(1, 1, 0) };
 
-    private void Attend(int node) => Assert.True(_steward.Open((ulong)node, Group.Id(node), _outbox));
+    private void Attend(int node) => Assert.True(_steward.Open(_now, (ulong)node, Group.Id(node), _outbox));
 
     // The seconds in which it was told.
     private List<int> ToldUntil(int second)

@@ -159,7 +159,7 @@ internal sealed class RegistryNet
         var link = new RegistryLink(++_ids, site, leader, steward);
         _links.Add(link);
         var isOpen = false;
-        Steward(leader, () => isOpen = steward.Open(link.Id, site.View.Self, _steward));
+        Steward(leader, () => isOpen = steward.Open(Now, link.Id, site.View.Self, _steward));
         if (!isOpen)
         {
             _links.Remove(link);

@@ -286,7 +286,7 @@ public sealed class RegistryStories
         var net = Led(2);
         var machine = net[1].Steward!;
         var outbox = new StewardOutbox();
-        Assert.True(machine.Open(77, Group.Id(2), outbox));
+        Assert.True(machine.Open(net.Now, 77, Group.Id(2), outbox));
         outbox.Clear();
         machine.Receive(net.Now, 77, new SnapshotReport([Group.Entry(1, "galumph2_3")], 1), outbox);
 

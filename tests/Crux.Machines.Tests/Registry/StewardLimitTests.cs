@@ -66,7 +66,7 @@ public sealed class StewardLimitTests
 
     private void Attend(SnapshotReport snapshot)
     {
-        Assert.True(_steward.Open(1, Group.Id(2), _outbox));
+        Assert.True(_steward.Open(Now, 1, Group.Id(2), _outbox));
         _steward.Receive(Now, 1, snapshot, _outbox);
         _outbox.Clear();
     }

@@ -28,7 +28,7 @@ public sealed class StewardRebuildTests
             if (_steward.NextDeadline <= _now)
                 Step(() => _steward.Tick(_now, _outbox));
             var (stream, entries) = ((ulong)number, Enumerable.Range(0, PointsPerNode).Select(api => Group.Entry(number, $"api{api:D2}_1")));
-            Step(() => Assert.True(_steward.Open(stream, Group.Id(number), _outbox)));
+            Step(() => Assert.True(_steward.Open(_now, stream, Group.Id(number), _outbox)));
             Step(() => _steward.Receive(_now, stream, new SnapshotReport([.. entries], PointsPerNode), _outbox));
             var followed = Enumerable.Range(0, ApisFollowed).Select(i => $"api{(number + i) % PointsPerNode:D2}").Order(StringComparer.Ordinal);
             Step(() => _steward.Receive(_now, stream, new InterestReport([.. followed], Refresh: false), _outbox));

@@ -42,7 +42,7 @@ public sealed class StewardWatchTests
         // It follows nobody who was elected, and has a steward made all the same.
         var view = net[2].View with { Leader = Group.Id(2), Grade = LeaderGrade.Provisional, Token = new GroupToken(0, 9, 0) };
         var (steward, outbox) = (new StewardMachine(net.Now, view, new StewardOptions(), null), new StewardOutbox());
-        steward.Open(7, Group.Id(3), outbox);
+        steward.Open(net.Now, 7, Group.Id(3), outbox);
         steward.See(net.Now, view, outbox);
 
         var before = net.RefusedPushes;

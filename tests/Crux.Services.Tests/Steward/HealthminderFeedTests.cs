@@ -78,7 +78,7 @@ public sealed class HealthminderFeedTests : IAsyncLifetime
     private void Attend(StewardMachine steward, Instant now, int number, params ServiceEntry[] entries)
     {
         var outbox = new StewardOutbox();
-        Assert.True(steward.Open((ulong)number, _members[number - 1].Id, outbox));
+        Assert.True(steward.Open(now, (ulong)number, _members[number - 1].Id, outbox));
         steward.Receive(now, (ulong)number, new SnapshotReport([.. entries], 1) { Age = TimeSpan.FromMinutes(1) }, outbox);
         _feed.Tell(now, steward, outbox.News);
     }
