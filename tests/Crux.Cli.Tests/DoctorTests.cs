@@ -304,7 +304,7 @@ public sealed class DoctorTests
         Assert.Contains("a flock speaks one of the two", (await node.RunAsync("doctor", "fe80::1")).Error, StringComparison.Ordinal);
     }
 
-    private static async Task LoseNode2Async(StaticNode node, params Member[] newcomers)
+    internal static async Task LoseNode2Async(StaticNode node, params Member[] newcomers)
     {
         using var watch = await LiveRun.StartAsync(node, "watch");
         node.View.Change(view => view with { Members = [.. view.Members.Where(member => member.Id != StaticNode.Id(2)), .. newcomers] });

@@ -109,10 +109,11 @@ internal static class Doctor
     /// <summary>What is with one address: first the surest sign.</summary>
     /// <param name="lastHeardOf">A node's name and address, as it was when it was last in view or asked to be let in.</param>
     /// <param name="missing">The member that was at the address and is in the view no more; null where none is known.</param>
+    /// <param name="translated">What <see cref="AddressTranslation"/> says of its machine.</param>
     /// <param name="datagramsReceived">At this node's own port, since it started; the probe hears at another.</param>
     public static Finding OfAddress(
         NetAddress address, ProbeResult probe, GroupSnapshot view, FlockStanding standing, KeyReport keys, NodeFacts node, Func<NodeId, (string Name, NetAddress Address)?> lastHeardOf,
-        Member? missing, long datagramsReceived)
+        Member? missing, Finding? translated, long datagramsReceived)
     {
         if (address == node.Address)
             return new("self", false, $"{address} is this node itself.", "");
@@ -138,6 +139,7 @@ internal static class Doctor
         return probe.Udp switch
         {
             ProbeOutcome.Foreign => Foreign(address, probe.Stranger!, node, standing),
+            not (ProbeOutcome.Unreadable or ProbeOutcome.Forbidden) when translated is not null => translated,
             ProbeOutcome.Answer => Reached(address, standing, missing, datagramsReceived),
             ProbeOutcome.Forbidden => new("own-firewall", true, $"This machine's own firewall lets no UDP out to {address}.", $"Allow UDP and TCP port {address.Port} out and in: 'nft list ruleset' shows what forbids it."),
             ProbeOutcome.Refused => new("not-running", true, $"{address.ToIPAddress()} is up, and nothing listens on UDP port {address.Port} there.", "Start fulcrum there ('systemctl status fulcrum'), or give both the same --port."),
@@ -223,11 +225,12 @@ internal static class Doctor
     }
 
     /// <summary>Whether a reason, by its name, means that another secret, bloc or name is spoken there.</summary>
-    public static bool SpeaksOtherSecret(string why) => why is nameof(RejectReason.ForeignFlock) or nameof(RejectReason.NotAuthentic);
+    public static bool SpeaksOtherSecret(string why) => why is nameof(RejectReason.ForeignFlock);
 
-    private static bool IsRecent(UnreadSource source, FlockStanding standing) => source.Count > 0 && standing.ReadAt - source.LastAt < Recent;
+    /// <summary>Whether something came from there within <see cref="Recent"/>.</summary>
+    public static bool IsRecent(UnreadSource source, FlockStanding standing) => source.Count > 0 && standing.ReadAt - source.LastAt < Recent;
 
-    private static bool SpeaksOtherSecret(UnreadSource source) => source.Why is RejectReason.ForeignFlock or RejectReason.NotAuthentic;
+    private static bool SpeaksOtherSecret(UnreadSource source) => source.Why is RejectReason.ForeignFlock;
 
     // Its keys were not here yet, or not there; they are now.
     private static bool IsMember(NetAddress address, GroupSnapshot view) => view.Members.Any(member => member.Address == address && member.Status == MemberStatus.Alive);

@@ -251,13 +251,16 @@ internal sealed class OperatorService(
         var unserving = isMember ? TcpPath.LeaderOutOfReach(view, registry.Steward, chronicle.LeaderFor) : null;
         // First, for much else follows from it.
         reply.Findings.Add(chronicle.Shared.Find().Where(shared => probe is null || shared.Address == address).Select(shared => StandingShape.Of(shared.Finding)));
+        var translated = AddressTranslation.Find(standing, view, from => chronicle.Missing(view, gone => gone.Address == from) is not null, probe is null ? null : address);
         if (probe is not null)
         {
             reply.Findings.Add(StandingShape.Of(unserving?.Address == address
                 ? TcpPath.OfSteward(unserving, probe)
-                : Doctor.OfAddress(address, probe, view, standing, held, node, chronicle.LastHeardOf, chronicle.Missing(view, gone => gone.Address == address), received)));
+                : Doctor.OfAddress(address, probe, view, standing, held, node, chronicle.LastHeardOf, chronicle.Missing(view, gone => gone.Address == address), translated, received)));
             return reply;
         }
+        if (translated is not null)
+            reply.Findings.Add(StandingShape.Of(translated));
         if (unserving is not null)
             reply.Findings.Add(StandingShape.Of(TcpPath.OfSteward(unserving, await AtDesk(orders.ProbeAsync(unserving.Address, context.CancellationToken)))));
         if (isMember && await AtDesk(heldUp.FindAsync(held, view, context.CancellationToken)) is { } waiting)

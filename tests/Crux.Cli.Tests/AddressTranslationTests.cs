@@ -1,0 +1,42 @@
+using Crux.Machines.Flock;
+using Crux.Services.Operator;
+
+namespace Crux.Cli.Tests;
+
+/// <summary>A fulcrum in a container on the machine 10.0.0.66. The doctor said that it had another secret, and that it would join in a moment.</summary>
+public sealed class AddressTranslationTests
+{
+    [Theory]
+    [InlineData("", ProbeOutcome.Silence, "nat")]
+    [InlineData("10.0.0.66", ProbeOutcome.Answer, "nat")]
+    [InlineData("10.0.0.66", ProbeOutcome.Refused, "nat")]
+    [InlineData("10.0.0.67", ProbeOutcome.Answer, "joining")]
+    public async Task It_is_told_whether_its_port_is_published_or_not(string asked, ProbeOutcome outcome, string code)
+    {
+        await using var node = await StaticNode.StartAsync(it => State(it, StaticNode.At(66).WithPort(7071), outcome));
+        var findings = (await node.RunAsync(["doctor", .. asked.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--json"])).Json.GetProperty("findings");
+        Assert.Equal([code], findings.EnumerateArray().Where(it => it.GetProperty("trouble").GetBoolean()).Select(it => it.GetProperty("code").GetString()));
+    }
+
+    [Fact]
+    public async Task Status_blames_no_secret()
+    {
+        await using var node = await StaticNode.StartAsync(it => State(it, StaticNode.At(66), ProbeOutcome.Silence));
+        Assert.Contains("the last one from 10.0.0.66:23123: NotAuthentic. See 'crux doctor'.", (await node.RunAsync("status")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_member_that_spoke_to_the_boot_before_and_has_stopped_since_is_only_that()
+    {
+        await using var node = await StaticNode.StartAsync(it => State(it, StaticNode.At(2), ProbeOutcome.Refused));
+        await DoctorTests.LoseNode2Async(node);
+        Assert.Equal("not-running", (await node.RunAsync("doctor", "node2", "--json")).Json.GetProperty("findings")[0].GetProperty("code").GetString());
+    }
+
+    private static void State(StaticNode node, NetAddress from, ProbeOutcome outcome)
+    {
+        node.Traffic.Now.DatagramsRejected = 11_000;
+        node.Desk.Probe = new ProbeResult(outcome, outcome, null);
+        node.Desk.Standing = StaticDesk.Crowded with { Foreigners = [], Unread = [new UnreadSource(from, 12, RejectReason.NotAuthentic, new Instant(0))] };
+    }
+}
