@@ -31,6 +31,13 @@ public sealed class TcpPathTests
     }
 
     [Fact]
+    public async Task A_member_to_which_the_kernel_knows_no_way_may_be_beyond_a_wrong_netmask()
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Desk.Probe = new ProbeResult(ProbeOutcome.NoWay, ProbeOutcome.NoWay, null));
+        Assert.Contains("see 'ip route get 10.0.0.2', and compare the netmasks", (await node.RunAsync("doctor", "node2")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_leader_that_has_just_come_is_given_time()
     {
         await using var node = new StaticNode();
