@@ -46,7 +46,9 @@ internal sealed partial class ReeveReporter : IDisposable
         LogAttaching(leader.Name, leader.Address);
     }
 
-    public void AttachFailed(Member leader, string why, TimeSpan pause) => LogAttachFailed(leader.Name, why, (long)pause.TotalMilliseconds);
+    // Ever more seldom: it is tried each second, on every node, for as long as the cause lasts.
+    public void AttachFailed(Member leader, string why, long inARow, TimeSpan pause) =>
+        LogAttachFailed(long.IsPow2(inARow) ? LogLevel.Information : LogLevel.Debug, leader.Name, why, inARow, (long)pause.TotalMilliseconds);
 
     public void StewardIs(StewardPhase phase) => LogSteward(phase);
 
@@ -76,8 +78,8 @@ internal sealed partial class ReeveReporter : IDisposable
     [LoggerMessage(EventId = 1301, Level = LogLevel.Debug, Message = "Attending the steward on {Leader} at {Address}.")]
     private partial void LogAttaching(string leader, NetAddress address);
 
-    [LoggerMessage(EventId = 1302, Level = LogLevel.Information, Message = "The steward on {Leader} can't be attended: {Why} Trying again in {Milliseconds} ms.")]
-    private partial void LogAttachFailed(string leader, string why, long milliseconds);
+    [LoggerMessage(EventId = 1302, Message = "The steward on {Leader} can't be attended: {Why} That was try {Tries}; the next is in {Milliseconds} ms.")]
+    private partial void LogAttachFailed(LogLevel level, string leader, string why, long tries, long milliseconds);
 
     [LoggerMessage(EventId = 1303, Level = LogLevel.Warning, Message = "A push of term {Term} in lineage {Lineage} was refused: a later leader has spoken.")]
     private partial void LogRefused(ulong lineage, ulong term);

@@ -78,7 +78,7 @@ internal sealed class StewardLink(
     private async Task AttendAsync(Member leader, TimeSpan spread, CancellationToken ended)
     {
         await PauseAsync(spread * Random.Shared.NextDouble(), ended);
-        var backoff = options.ReconnectBackoff;
+        var (backoff, failures) = (options.ReconnectBackoff, 0L);
         while (!ended.IsCancellationRequested)
         {
             string why;
@@ -97,12 +97,12 @@ internal sealed class StewardLink(
             if (ended.IsCancellationRequested)
                 return;
             if (_heard)
-                backoff = options.ReconnectBackoff;
+                (backoff, failures) = (options.ReconnectBackoff, 0);
             if (isRefused)
                 backoff = Longer(backoff, options.ReconnectBackoff * PausesAfterRefusal);
             // All of it by chance: those that failed together must not come back together.
             var pause = backoff * Random.Shared.NextDouble();
-            reporter.AttachFailed(leader, why, pause);
+            reporter.AttachFailed(leader, why, ++failures, pause);
             await PauseAsync(pause, ended);
             backoff = TimeSpan.FromTicks(Math.Min(backoff.Ticks * 2, options.MaxReconnectBackoff.Ticks));
         }
