@@ -18,6 +18,19 @@ public sealed class AddressTranslationTests
         Assert.Equal([code], findings.EnumerateArray().Where(it => it.GetProperty("trouble").GetBoolean()).Select(it => it.GetProperty("code").GetString()));
     }
 
+    [Theory]
+    [InlineData(0, "nat")]
+    [InlineData(60, "joining")]
+    public async Task Its_answer_to_the_doctors_own_hello_tells_too(int secondsAgo, string code)
+    {
+        await using var node = await StaticNode.StartAsync(it =>
+        {
+            State(it, StaticNode.At(66), ProbeOutcome.Answer, RejectReason.Malformed);
+            it.Desk.Standing = it.Desk.Standing with { ReadAt = Instant.Zero + TimeSpan.FromSeconds(secondsAgo) };
+        });
+        Assert.Equal(code, (await node.RunAsync("doctor", "10.0.0.66", "--json")).Json.GetProperty("findings")[0].GetProperty("code").GetString());
+    }
+
     [Fact]
     public async Task Status_blames_no_secret()
     {
@@ -33,10 +46,10 @@ public sealed class AddressTranslationTests
         Assert.Equal("not-running", (await node.RunAsync("doctor", "node2", "--json")).Json.GetProperty("findings")[0].GetProperty("code").GetString());
     }
 
-    private static void State(StaticNode node, NetAddress from, ProbeOutcome outcome)
+    private static void State(StaticNode node, NetAddress from, ProbeOutcome outcome, RejectReason why = RejectReason.NotAuthentic)
     {
         node.Traffic.Now.DatagramsRejected = 11_000;
         node.Desk.Probe = new ProbeResult(outcome, outcome, null);
-        node.Desk.Standing = StaticDesk.Crowded with { Foreigners = [], Unread = [new UnreadSource(from, 12, RejectReason.NotAuthentic, new Instant(0))] };
+        node.Desk.Standing = StaticDesk.Crowded with { Foreigners = [], Unread = [new UnreadSource(from, 12, why, new Instant(0))] };
     }
 }

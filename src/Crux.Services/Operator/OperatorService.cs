@@ -251,7 +251,8 @@ internal sealed class OperatorService(
         var unserving = isMember ? TcpPath.LeaderOutOfReach(view, registry.Steward, chronicle.LeaderFor) : null;
         // First, for much else follows from it.
         reply.Findings.Add(chronicle.Shared.Find().Where(shared => probe is null || shared.Address == address).Select(shared => StandingShape.Of(shared.Finding)));
-        var translated = AddressTranslation.Find(standing, view, from => chronicle.Missing(view, gone => gone.Address == from) is not null, probe is null ? null : address);
+        bool WasMember(NetAddress at) => chronicle.Missing(view, gone => gone.Address == at) is not null;
+        var translated = probe is null ? AddressTranslation.OfAnybody(standing, view, WasMember) : AddressTranslation.Of(address, probe, standing, view, WasMember);
         if (probe is not null)
         {
             reply.Findings.Add(StandingShape.Of(unserving?.Address == address
