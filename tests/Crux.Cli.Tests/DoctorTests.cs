@@ -24,6 +24,7 @@ public sealed class DoctorTests
     [InlineData(Missing, ProbeOutcome.Refused, ProbeOutcome.Refused, "not-running")]
     [InlineData(Missing, ProbeOutcome.NoWay, ProbeOutcome.NoWay, "no-machine")]
     [InlineData(Missing, ProbeOutcome.Forbidden, ProbeOutcome.Answer, "own-firewall")]
+    [InlineData(Missing, ProbeOutcome.Rejected, ProbeOutcome.NoWay, "firewall")]
     [InlineData(Missing, ProbeOutcome.Silence, ProbeOutcome.Answer, "firewall")]
     [InlineData(Missing, ProbeOutcome.Silence, ProbeOutcome.Refused, "firewall")]
     [InlineData(Missing, ProbeOutcome.Silence, ProbeOutcome.NoWay, "no-machine")]

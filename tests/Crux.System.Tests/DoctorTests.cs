@@ -10,16 +10,18 @@ public sealed class DoctorTests
     public async Task The_doctor_names_what_is_wrong_with_each_missing_node()
     {
         var stopping = TestContext.Current.CancellationToken;
-        await using var flock = await LabFlock.CreateAsync(7, stopping);
+        await using var flock = await LabFlock.CreateAsync(8, stopping);
         var asker = flock.Nodes[0];
         var otherSecret = new FulcrumHost(flock.Lab, flock.Lab.Hosts[3], await LabFlock.MakeSecretAsync(flock.Lab, "other", stopping));
         asker.Start();
         flock.Nodes[1].StartIn("tests", "misspelt", "node2");
         flock.Nodes[2].StartIn("elsewhere", "lab", "node3");
         otherSecret.Start();
-        // Nothing runs on node5. On node6 it runs behind a firewall; node7 is well.
+        // Nothing runs on node5. On node6 it runs behind a firewall; node7 is well; the firewall of node8 rejects, as firewalld's does.
         var rules = flock.Nodes[5].Host.Start("nft", "sh", ["-c", "nft add table inet f && nft add chain inet f i '{ type filter hook input priority 0; }' && nft add rule inet f i udp dport 23123 drop "
             + "&& nft add chain inet f o '{ type filter hook output priority 0; }' && nft add rule inet f o udp dport 23123 drop"]);
+        Assert.True(await rules.WaitForExitAsync(LabFlock.Patience, stopping) == 0, rules.Story);
+        rules = flock.Nodes[7].Host.Start("nft", "sh", ["-c", "nft add table inet f && nft add chain inet f i '{ type filter hook input priority 0; }' && nft add rule inet f i reject with icmpx type admin-prohibited"]);
         Assert.True(await rules.WaitForExitAsync(LabFlock.Patience, stopping) == 0, rules.Story);
         flock.Nodes[5].Start();
         flock.Nodes[6].Start();
@@ -32,6 +34,7 @@ public sealed class DoctorTests
         await SaysAsync(asker, "10.77.0.4", "wrong-secret", stopping);
         await SaysAsync(asker, "10.77.0.5", "not-running", stopping);
         await SaysAsync(asker, "10.77.0.6", "firewall", stopping);
+        await SaysAsync(asker, "10.77.0.8", "firewall", stopping);
         await SaysAsync(asker, "10.77.0.99", "no-machine", stopping);
         otherSecret.Dispose();
     }

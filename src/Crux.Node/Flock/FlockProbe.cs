@@ -16,29 +16,40 @@ internal static class FlockProbe
     /// <summary>Time between two hellos, and for the last one's answer.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>Linux answers one address by ICMP once a second, after a first few.</summary>
+    private static readonly TimeSpan IcmpPause = TimeSpan.FromSeconds(1.1);
+
     private const int BufferBytes = 2048;
 
     public static async Task<ProbeResult> AskAsync(FlockDriver flock, NetAddress address, CancellationToken cancellationToken)
     {
         var connecting = ConnectAsync(address, cancellationToken);
-        var (udp, stranger) = await HelloAsync(flock, address, cancellationToken);
-        return new ProbeResult(udp, await connecting, stranger);
+        var (udp, stranger) = await HelloAsync(flock, address, isAlone: false, cancellationToken);
+        var tcp = await connecting;
+        // The one answer went to TCP, which does not tell a firewall from a missing machine.
+        if ((udp, tcp) is (ProbeOutcome.Silence, ProbeOutcome.NoWay))
+        {
+            await Task.Delay(IcmpPause, cancellationToken);
+            (udp, stranger) = await HelloAsync(flock, address, isAlone: true, cancellationToken);
+        }
+        return new ProbeResult(udp, tcp, stranger);
     }
 
     private static async Task<(ProbeOutcome Outcome, Machines.Flock.Authority.ForeignSighting? Stranger)> HelloAsync(
-        FlockDriver flock, NetAddress address, CancellationToken cancellationToken)
+        FlockDriver flock, NetAddress address, bool isAlone, CancellationToken cancellationToken)
     {
         using var socket = new Socket(address.Family, SocketType.Dgram, ProtocolType.Udp);
         var buffer = new byte[BufferBytes];
         var outcome = ProbeOutcome.Silence;
         try
         {
+            IcmpErrors.Keep(socket);
             // From the flock's own address, so that the other side's rules see what they would see.
             socket.Bind(flock.Address.WithPort(0).ToEndPoint());
             await socket.ConnectAsync(address.ToEndPoint(), cancellationToken);
-            for (var round = 0; round < Hellos; round++)
+            for (var round = 0; round < (isAlone ? 1 : Hellos); round++)
             {
-                var hello = await HelloTo(flock, address).WaitAsync(cancellationToken);
+                var hello = await HelloTo(flock, address, isAlone).WaitAsync(cancellationToken);
                 await socket.SendAsync(hello, cancellationToken);
                 if (await ReceiveAsync(socket, buffer, cancellationToken) is not { } length)
                     continue;
@@ -52,16 +63,19 @@ internal static class FlockProbe
         }
         catch (SocketException problem)
         {
-            return (Read(problem), null);
+            return (IcmpErrors.TakeProhibition(socket) ? ProbeOutcome.Rejected : Read(problem), null);
         }
         return (outcome, null);
     }
 
-    // One from the flock's socket too: if the other answers that, it is met as any other is.
-    private static Task<byte[]> HelloTo(FlockDriver flock, NetAddress address) => flock.AskAsync((machine, now, outbox) =>
+    // Unless it is to go alone, one from the flock's socket too: if the other answers that, it is met as any other is.
+    private static Task<byte[]> HelloTo(FlockDriver flock, NetAddress address, bool isAlone) => flock.AskAsync((machine, now, outbox) =>
     {
         // This one first: the machine also does what else is due, and a write that went into the outbox aside would never be made.
-        machine.Approach(now, address, outbox);
+        if (isAlone)
+            machine.Tick(now, outbox);
+        else
+            machine.Approach(now, address, outbox);
         var aside = new FlockOutbox();
         machine.Approach(now, address, aside);
         foreach (ref readonly var datagram in aside.Datagrams)

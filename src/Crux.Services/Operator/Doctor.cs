@@ -142,7 +142,8 @@ internal static class Doctor
             not (ProbeOutcome.Unreadable or ProbeOutcome.Forbidden) when translated is not null => translated,
             ProbeOutcome.Answer => Reached(address, standing, missing, datagramsReceived),
             ProbeOutcome.Forbidden => new("own-firewall", true, $"This machine's own firewall lets no UDP out to {address}.", $"Allow UDP and TCP port {address.Port} out and in: 'nft list ruleset' shows what forbids it."),
-            ProbeOutcome.Refused => new("not-running", true, $"{address.ToIPAddress()} is up, and nothing listens on UDP port {address.Port} there.", "Start fulcrum there ('systemctl status fulcrum'), or give both the same --port."),
+            ProbeOutcome.Refused => new("not-running", true, $"{address.ToIPAddress()} is up, and nothing listens on UDP port {address.Port} there.", "Start fulcrum there ('systemctl status fulcrum'), or give both the same --port. If it runs, a firewall there rejects that port."),
+            ProbeOutcome.Rejected => new("firewall", true, $"A firewall at {address.ToIPAddress()}, or on the way there, rejects UDP port {address.Port}.", TcpPath.OpenFirewall(address.Port)),
             ProbeOutcome.NoWay => new("no-machine", true, $"There is no machine at {address.ToIPAddress()}, or no way to it.", "Check the address, the power and the cable there, and the route here: 'ip neigh' and 'ip route get ADDRESS'."),
             _ => Silent(address, probe, view, standing, node),
         };

@@ -23,4 +23,7 @@ public enum ProbeOutcome
 
     /// <summary>This machine's own firewall let nothing out.</summary>
     Forbidden,
+
+    /// <summary>UDP: a firewall there, or on the way, says that it lets nothing through.</summary>
+    Rejected,
 }

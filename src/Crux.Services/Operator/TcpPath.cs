@@ -39,12 +39,17 @@ internal static class TcpPath
             + "Machines that were starved of their processors look the same. This is told for ten minutes.")
         : null;
 
+    /// <summary>What to do about a firewall that rejects.</summary>
+    public static string OpenFirewall(ushort port) =>
+        $"Allow UDP and TCP port {port} there. With firewalld: 'firewall-cmd --permanent --add-port={port}/udp --add-port={port}/tcp', then 'firewall-cmd --reload'.";
+
     // Nobody is evicted whom others hear: the way between two members may be dead for good.
     private static string Refusal(ProbeResult probe) => probe.Udp == ProbeOutcome.Answer ? "takes no TCP connection from here" : "answers this node neither by UDP nor by TCP";
 
     private static string Remedy(Member member, ProbeResult probe) => probe.Udp switch
     {
         ProbeOutcome.Answer => $"Unless it is just starting: allow TCP port {member.Address.Port} out of this machine and into {member.Name}; 'nft list ruleset' on each shows what forbids it.",
+        ProbeOutcome.Rejected => $"A firewall rejects it. {OpenFirewall(member.Address.Port)}",
         ProbeOutcome.NoWay => $"This machine finds no way there. Unless {member.Name} was just switched off: see 'ip route get {member.Address.ToIPAddress()}', and compare the netmasks of both ('ip address').",
         _ => $"If it has just stopped, it is gone from the view in seconds. Else look at routes and firewalls between this machine and {member.Name}: UDP and TCP port {member.Address.Port} must pass both ways.",
     };
