@@ -36,7 +36,7 @@ internal static class TcpPath
     public static Finding? OfSteppedDown(FlockStanding standing, NodeFacts node) => standing.Election is { } election && standing.ReadAt < election.ReluctantUntil
         ? new("stepped-down", true, new SteppedDown(node.Address.Port).Text,
             $"'crux doctor {node.Name}' on another member tells whether that is still so. Allow TCP port {node.Address.Port} into this machine and out of the others; 'nft list ruleset' on each shows what forbids it. "
-            + "Machines that were starved of their processors look the same. This is told for ten minutes.")
+            + "Machines that were starved of their processors look the same. This is told for twenty minutes.")
         : null;
 
     /// <summary>What to do about a firewall that rejects.</summary>

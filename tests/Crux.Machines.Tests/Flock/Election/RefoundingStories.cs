@@ -126,6 +126,20 @@ public sealed class RefoundingStories
         Assert.Contains(here, node => node.Id == flock.Living.First().View.Leader);
     }
 
+    /// <summary>Its word bore no era, and so was taken for that of a leader from before.</summary>
+    [Fact]
+    public void Voters_of_a_later_era_are_free_at_once_when_their_leader_steps_down()
+    {
+        var (flock, _) = Bereft(13, 5, 3, isSealed: false);
+        flock.Run(TimeSpan.FromSeconds(20));
+        Refound(flock, flock.Living.First());
+        flock.Run(TimeSpan.FromSeconds(20));
+
+        Assert.True(flock.StepDown(VoterStories.LeaderOf(flock)!));
+
+        Assert.True(flock.RunUntil(() => VoterStories.LeaderOf(flock) is not null, TimeSpan.FromSeconds(1)), VoterStories.Describe(flock));
+    }
+
     private static void Refound(TestFlock flock, TestNode at)
     {
         var (terms, problem) = at.Machine.PlanRefounding(flock.Now);

@@ -75,6 +75,26 @@ public sealed class SteppingDownStories
         }
     }
 
+    /// <summary>Each of its canvasses had the reluctant wait anew.</summary>
+    [Fact]
+    public void A_voter_whose_disk_hangs_does_not_keep_those_who_stepped_down_from_standing()
+    {
+        for (var seed = 1UL; seed <= Seeds; seed++)
+        {
+            var net = ElectionNet.Founded(seed, 3, out _);
+            net.Run(TimeSpan.FromSeconds(5));
+            var first = net.Leader!;
+            net.HandOver(first);
+            net.Run(TimeSpan.FromSeconds(20));
+            var second = net.Leader!;
+            net.Nodes.Single(node => node != first && node != second).DiskDelay = TimeSpan.FromHours(1);
+            net.HandOver(second);
+
+            Assert.Null(net.Leader);
+            Assert.True(net.RunUntil(() => net.Leader is not null, TimeSpan.FromSeconds(20)), $"seed {seed}: {net.Describe()}");
+        }
+    }
+
     [Fact]
     public void Who_does_not_lead_or_has_no_heir_goes_on_as_before()
     {

@@ -6,6 +6,7 @@ internal sealed class Candidacy(FencedElection election, NodeId self, SeededRand
     private readonly CanvassTimeout _timeout = new();
     private Canvass? _canvass;
     private Instant _standAt = Instant.Never;
+    private Instant _heldBackUntil;
     private ulong _canvasses;
     private ulong _votedAt;
 
@@ -17,9 +18,7 @@ internal sealed class Candidacy(FencedElection election, NodeId self, SeededRand
         {
             if (!election.IsVoter || election.IsRetiring || _standAt == Instant.Never)
                 return Instant.Never;
-            var from = Instant.Max(Instant.Max(_standAt, election.PromiseUntil), election.QuietUntil);
-            if (from < election.ReluctantUntil)
-                from += ElectionRules.Reluctance;
+            var from = Instant.Max(Instant.Max(_standAt, election.PromiseUntil), Instant.Max(election.QuietUntil, _heldBackUntil));
             return election.IsLeaderSeen ? from + ElectionRules.Neglect : from;
         }
     }
@@ -28,6 +27,9 @@ internal sealed class Candidacy(FencedElection election, NodeId self, SeededRand
     public void StandSoon(Instant from) => _standAt = from + random.Next(ElectionRules.StandJitter);
 
     public void StandAt(Instant at) => _standAt = at;
+
+    /// <summary>Nobody leads from now on, and the others are to stand first.</summary>
+    public void HoldBack() => _heldBackUntil = election.Now + ElectionRules.Reluctance + random.Next(ElectionRules.StandJitter);
 
     /// <summary>Somebody else is to lead.</summary>
     public void End() => _canvass = null;

@@ -60,11 +60,11 @@ internal static class ElectionRules
     /// <summary>How much longer those wait whom an abdicating leader did not name.</summary>
     public static readonly TimeSpan HeirsLead = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How much later than the others a voter stands that has stepped down: a promise, for whom its word did not reach, and an election.</summary>
+    /// <summary>How long after the end of a leader a voter that has stepped down does not stand: a promise, for whom its word did not reach, and an election.</summary>
     public static readonly TimeSpan Reluctance = Promise + TimeSpan.FromSeconds(2);
 
-    /// <summary>For so long it does that, and steps down no second time: where nobody can be reached, the lead must not go round and round.</summary>
-    public static readonly TimeSpan ReluctantSpell = TimeSpan.FromMinutes(10);
+    /// <summary>For so long it does that, and steps down no second time. Longer than the lead takes to pass seven voters that nobody reaches, so that it rests between two rounds.</summary>
+    public static readonly TimeSpan ReluctantSpell = TimeSpan.FromMinutes(20);
 
     /// <summary>A term further than this above the highest seen is no term: counting on from the last one would begin at zero.</summary>
     public const ulong MaxTermLeap = 1UL << 32;

@@ -269,8 +269,9 @@ internal sealed class FencedElection
         if (Role != ElectionRole.Leading || heir == default || Mandate!.Former is not null || now < ReluctantUntil)
             return false;
         ReluctantUntil = now + ElectionRules.ReluctantSpell;
-        // No stamp: with one, the other of two voters would take this node's vote for left to it, and the node for gone.
-        _incumbent.Abdicate(heir, stamp: default);
+        // Of the stamp only the era: with all of it, the other of two voters would take this node's vote for left to it, and the node for gone.
+        _incumbent.Abdicate(heir, new SetStamp(Memory.Set.Stamp.Era, 0, 0));
+        _candidacy.HoldBack();
         return true;
     }
 
@@ -298,6 +299,8 @@ internal sealed class FencedElection
         (Now, LeaderSeen) = (now, leader);
         if (IsLeaderSeen == wasSeen)
             return;
+        if (wasSeen && now < ReluctantUntil)
+            _candidacy.HoldBack();
         if (Role == ElectionRole.Canvassing)
             Become(ElectionRole.Follower);
         if (Role == ElectionRole.Follower)
