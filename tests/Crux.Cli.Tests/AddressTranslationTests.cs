@@ -19,14 +19,14 @@ public sealed class AddressTranslationTests
     }
 
     [Theory]
-    [InlineData(0, "nat")]
-    [InlineData(60, "joining")]
-    public async Task Its_answer_to_the_doctors_own_hello_tells_too(int secondsAgo, string code)
+    [InlineData(true, "nat")]
+    [InlineData(false, "joining")]
+    public async Task Its_answer_to_the_doctors_own_hello_tells_too(bool namesAnother, string code)
     {
         await using var node = await StaticNode.StartAsync(it =>
         {
             State(it, StaticNode.At(66), ProbeOutcome.Answer, RejectReason.Malformed);
-            it.Desk.Standing = it.Desk.Standing with { ReadAt = Instant.Zero + TimeSpan.FromSeconds(secondsAgo) };
+            it.Desk.Probe = it.Desk.Probe with { NamesAnother = namesAnother };
         });
         Assert.Equal(code, (await node.RunAsync("doctor", "10.0.0.66", "--json")).Json.GetProperty("findings")[0].GetProperty("code").GetString());
     }
@@ -38,12 +38,14 @@ public sealed class AddressTranslationTests
         Assert.Contains("the last one from 10.0.0.66:23123: NotAuthentic. See 'crux doctor'.", (await node.RunAsync("status")).Out, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_member_that_spoke_to_the_boot_before_and_has_stopped_since_is_only_that()
+    [Theory]
+    [InlineData(ProbeOutcome.Refused, "not-running")]
+    [InlineData(ProbeOutcome.Silence, "silent")]
+    public async Task A_member_that_spoke_to_the_boot_before_and_has_stopped_since_is_only_that(ProbeOutcome outcome, string code)
     {
-        await using var node = await StaticNode.StartAsync(it => State(it, StaticNode.At(2), ProbeOutcome.Refused));
+        await using var node = await StaticNode.StartAsync(it => State(it, StaticNode.At(2), outcome));
         await DoctorTests.LoseNode2Async(node);
-        Assert.Equal("not-running", (await node.RunAsync("doctor", "node2", "--json")).Json.GetProperty("findings")[0].GetProperty("code").GetString());
+        Assert.Equal(code, (await node.RunAsync("doctor", "node2", "--json")).Json.GetProperty("findings")[0].GetProperty("code").GetString());
     }
 
     private static void State(StaticNode node, NetAddress from, ProbeOutcome outcome, RejectReason why = RejectReason.NotAuthentic)

@@ -60,9 +60,12 @@ public sealed partial class FlockMachine
     }
 
     /// <summary>Reads what came back from an address to a socket that is not the flock's; nothing of it is taken over.</summary>
-    public ProbeAnswer Examine(Instant now, NetAddress from, ReadOnlySpan<byte> datagram) => new(
-        _state.Gate.TryOpen(now, from, datagram, _state.Outbox.Scratch.Opened, out var header, out var payload, out _) && !header.IsBound && payload[0] == (byte)Codec.MessageKind.Challenge,
-        _beacons.Read(from, datagram));
+    public ProbeAnswer Examine(Instant now, NetAddress from, ReadOnlySpan<byte> datagram)
+    {
+        var isChallenge = _state.Gate.TryOpen(now, from, datagram, _state.Outbox.Scratch.Opened, out var header, out var payload, out _) && !header.IsBound && payload[0] == (byte)Codec.MessageKind.Challenge;
+        var namesAnother = isChallenge && Scan.Introductions.NamesAnother(from, payload[1..]);
+        return new(isChallenge, _beacons.Read(from, datagram), namesAnother);
+    }
 
     /// <summary>Whom an order has to be for to be taken here.</summary>
     public FlockAuthority Authority => new(_state.Bloc, _state.Flock, _state.Uuid, _orders.HighestSequence, _state.OperatorKey)
@@ -115,7 +118,7 @@ public sealed partial class FlockMachine
     }
 
     /// <summary>Has the voters elect another, since nobody reaches this leader's TCP port. This node stays a member and a voter.</summary>
-    /// <returns>False where it goes on: it does not lead, its voters are changing, none of them is here, or it stepped down within ten minutes already.</returns>
+    /// <returns>False where it goes on: it does not lead, its voters are changing, none of them is here, or it stepped down within twenty minutes already.</returns>
     public bool StepDown(Instant now, FlockOutbox outbox)
     {
         if (_hasLeft)

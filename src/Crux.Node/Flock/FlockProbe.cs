@@ -24,23 +24,23 @@ internal static class FlockProbe
     public static async Task<ProbeResult> AskAsync(FlockDriver flock, NetAddress address, CancellationToken cancellationToken)
     {
         var connecting = ConnectAsync(address, cancellationToken);
-        var (udp, stranger) = await HelloAsync(flock, address, isAlone: false, cancellationToken);
+        var (udp, answer) = await HelloAsync(flock, address, isAlone: false, cancellationToken);
         var tcp = await connecting;
         // The one answer went to TCP, which does not tell a firewall from a missing machine.
         if ((udp, tcp) is (ProbeOutcome.Silence, ProbeOutcome.NoWay))
         {
             await Task.Delay(IcmpPause, cancellationToken);
-            (udp, stranger) = await HelloAsync(flock, address, isAlone: true, cancellationToken);
+            (udp, answer) = await HelloAsync(flock, address, isAlone: true, cancellationToken);
         }
-        return new ProbeResult(udp, tcp, stranger);
+        return new ProbeResult(udp, tcp, answer?.Stranger) { NamesAnother = answer?.NamesAnother == true };
     }
 
-    private static async Task<(ProbeOutcome Outcome, Machines.Flock.Authority.ForeignSighting? Stranger)> HelloAsync(
+    private static async Task<(ProbeOutcome Outcome, ProbeAnswer? Answer)> HelloAsync(
         FlockDriver flock, NetAddress address, bool isAlone, CancellationToken cancellationToken)
     {
         using var socket = new Socket(address.Family, SocketType.Dgram, ProtocolType.Udp);
         var buffer = new byte[BufferBytes];
-        var outcome = ProbeOutcome.Silence;
+        var (outcome, isSent) = (ProbeOutcome.Silence, false);
         try
         {
             IcmpErrors.Keep(socket);
@@ -51,19 +51,21 @@ internal static class FlockProbe
             {
                 var hello = await HelloTo(flock, address, isAlone).WaitAsync(cancellationToken);
                 await socket.SendAsync(hello, cancellationToken);
+                isSent = true;
                 if (await ReceiveAsync(socket, buffer, cancellationToken) is not { } length)
                     continue;
                 var answer = await flock.AskAsync((machine, now, _) => machine.Examine(now, address, buffer.AsSpan(0, length))).WaitAsync(cancellationToken);
                 if (answer.IsChallenge)
-                    return (ProbeOutcome.Answer, null);
-                if (answer.Stranger is { } stranger)
-                    return (ProbeOutcome.Foreign, stranger);
+                    return (ProbeOutcome.Answer, answer);
+                if (answer.Stranger is not null)
+                    return (ProbeOutcome.Foreign, answer);
                 outcome = ProbeOutcome.Unreadable;
             }
         }
         catch (SocketException problem)
         {
-            return (IcmpErrors.TakeProhibition(socket) ? ProbeOutcome.Rejected : Read(problem), null);
+            // This machine's own firewall may answer by ICMP too.
+            return (isSent && IcmpErrors.TakeProhibition(socket) ? ProbeOutcome.Rejected : Read(problem), null);
         }
         return (outcome, null);
     }

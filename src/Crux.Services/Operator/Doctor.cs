@@ -155,7 +155,9 @@ internal static class Doctor
         // The last met stands last.
         if (standing.ForeignersIn(view).LastOrDefault(foreigner => foreigner.At == address) is { } named)
             return Foreign(address, named, node, standing);
-        var unread = standing.Unread.FirstOrDefault(source => source.From == address && IsRecent(source, standing));
+        // What was meant for this node's boot before says nothing of why its sender is silent now.
+        var signs = standing.Unread.Where(source => IsRecent(source, standing) && source.Why != RejectReason.NotAuthentic).ToList();
+        var unread = signs.Find(source => source.From == address);
         if (unread.Count > 0 && unread.Why == RejectReason.Version)
             return new("other-version", true, $"{address} speaks another version of the protocol.", "Compare 'fulcrum --version' on both machines.");
         if (unread.Count > 0 && !SpeaksOtherSecret(unread) && probe.Udp != ProbeOutcome.Unreadable)
@@ -171,7 +173,7 @@ internal static class Doctor
                 $"A flock node is at {address} and has another secret: {unread.Count} of its datagrams could not be read here, and it reads none of ours.",
                 CompareFiles);
         }
-        if (standing.Unread.FirstOrDefault(source => source.From.WithPort(0) == host && IsRecent(source, standing)) is { Count: > 0 } otherPort)
+        if (signs.Find(source => source.From.WithPort(0) == host) is { Count: > 0 } otherPort)
             return new("wrong-port", true, $"A node at that address speaks from port {otherPort.From.Port}, not {address.Port}.", $"Give both the same --port: this node uses {node.Address.Port}.");
         return probe.Tcp switch
         {

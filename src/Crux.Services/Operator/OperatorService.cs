@@ -262,13 +262,15 @@ internal sealed class OperatorService(
         }
         if (translated is not null)
             reply.Findings.Add(StandingShape.Of(translated));
-        if (unserving is not null)
-            reply.Findings.Add(StandingShape.Of(TcpPath.OfSteward(unserving, await AtDesk(orders.ProbeAsync(unserving.Address, context.CancellationToken)))));
-        if (isMember && await AtDesk(heldUp.FindAsync(held, view, context.CancellationToken)) is { } waiting)
-            reply.Findings.Add(StandingShape.Of(waiting));
+        // Side by side: one after the other they may take longer than crux waits.
+        var slow = await AtDesk(Task.WhenAll(WhyUnservedAsync(unserving, context), isMember ? heldUp.FindAsync(held, view, context.CancellationToken) : Task.FromResult<Finding?>(null)));
+        reply.Findings.Add(slow.OfType<Finding>().Select(StandingShape.Of));
         reply.Findings.Add(Doctor.OfSelf(view, standing, held, node, LastToLeave(view), received).Select(StandingShape.Of));
         return reply;
     }
+
+    private async Task<Finding?> WhyUnservedAsync(Member? leader, ServerCallContext context) =>
+        leader is null ? null : TcpPath.OfSteward(leader, await orders.ProbeAsync(leader.Address, context.CancellationToken));
 
     // Who only asks to be let in comes last: it may call itself anything, also like an address.
     private async Task<NetAddress?> FindByNameAsync(string name, GroupSnapshot view, ServerCallContext context) =>

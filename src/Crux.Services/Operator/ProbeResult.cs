@@ -6,4 +6,8 @@ namespace Crux.Services.Operator;
 /// <param name="Udp">What came of the datagrams.</param>
 /// <param name="Tcp">What came of a connection to the same port.</param>
 /// <param name="Stranger">Who answered, where it named itself as another flock of the same secret.</param>
-public sealed record ProbeResult(ProbeOutcome Udp, ProbeOutcome Tcp, ForeignSighting? Stranger);
+public sealed record ProbeResult(ProbeOutcome Udp, ProbeOutcome Tcp, ForeignSighting? Stranger)
+{
+    /// <summary>Whether who answered takes itself for being at another address.</summary>
+    public bool NamesAnother { get; init; }
+}

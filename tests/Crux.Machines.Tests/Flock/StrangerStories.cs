@@ -65,6 +65,20 @@ public sealed class StrangerStories
         Assert.True(flock.RunUntil(flock.IsAtOne, TimeSpan.FromSeconds(6)), DiscoveryStories.Describe(flock));
     }
 
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(77, true)]
+    public void An_answer_that_comes_from_another_address_than_its_senders_says_so(int seenAt, bool namesAnother)
+    {
+        var flock = new TestFlock(1);
+        var (asker, other) = (flock.Start(1), flock.Start(2));
+        var (asked, hello, challenge) = (TestFlock.AddressOf(seenAt), new FlockOutbox(), new FlockOutbox());
+        asker.Machine.Approach(flock.Now, asked, hello);
+        other.Machine.Receive(flock.Now, asker.Address, hello.BytesOf(hello.Datagrams[0]), challenge);
+
+        Assert.Equal(new ProbeAnswer(IsChallenge: true, Stranger: null, namesAnother), asker.Machine.Examine(flock.Now, asked, challenge.BytesOf(challenge.Datagrams[0])));
+    }
+
     [Fact]
     public void Who_names_an_id_without_its_key_is_not_let_in()
     {

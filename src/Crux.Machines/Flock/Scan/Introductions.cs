@@ -147,6 +147,14 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
         return true;
     }
 
+    /// <summary>Whether a challenge's sender takes itself for being elsewhere than where it came from.</summary>
+    public static bool NamesAnother(NetAddress from, ReadOnlySpan<byte> challenge)
+    {
+        var reader = new WireReader(challenge);
+        reader.Take((2 * CookieJar.CookieBytes) + sizeof(ulong));
+        return RecordCodec.ReadInBlock(ref reader, BlockId.Of(from)).Address != from && !reader.Failed;
+    }
+
     /// <summary>A join comes from a node that is not in the view yet: its cookie, not its record, is what lets it in.</summary>
     public bool OnJoin(NetAddress from, ulong salt, ref WireReader reader)
     {
