@@ -38,6 +38,17 @@ public sealed class TcpPathTests
     }
 
     [Fact]
+    public async Task A_leader_that_does_not_reach_its_own_steward_says_so()
+    {
+        await using var node = await StaticNode.StartAsync(it =>
+        {
+            State(it, ProbeOutcome.Silence, StewardState.Absent);
+            it.View.Start(view => view with { Leader = view.Self });
+        });
+        Assert.Contains("This node leads, and does not reach its own steward. (no-steward)", (await node.RunAsync("doctor")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_leader_that_has_just_come_is_given_time()
     {
         await using var node = new StaticNode();

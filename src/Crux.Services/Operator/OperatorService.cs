@@ -255,7 +255,7 @@ internal sealed class OperatorService(
         var translated = probe is null ? AddressTranslation.OfAnybody(standing, view, WasMember) : AddressTranslation.Of(address, probe, standing, view, WasMember);
         if (probe is not null)
         {
-            reply.Findings.Add(StandingShape.Of(unserving?.Address == address
+            reply.Findings.Add(StandingShape.Of(unserving?.Address == address && unserving.Id != node.Id
                 ? TcpPath.OfSteward(unserving, probe)
                 : Doctor.OfAddress(address, probe, view, standing, held, node, chronicle.LastHeardOf, chronicle.Missing(view, gone => gone.Address == address), translated, received)));
             return reply;
@@ -270,7 +270,9 @@ internal sealed class OperatorService(
     }
 
     private async Task<Finding?> WhyUnservedAsync(Member? leader, ServerCallContext context) =>
-        leader is null ? null : TcpPath.OfSteward(leader, await orders.ProbeAsync(leader.Address, context.CancellationToken));
+        leader is null ? null
+        : leader.Id == node.Id ? TcpPath.OfOwnSteward(leader)
+        : TcpPath.OfSteward(leader, await orders.ProbeAsync(leader.Address, context.CancellationToken));
 
     // Who only asks to be let in comes last: it may call itself anything, also like an address.
     private async Task<NetAddress?> FindByNameAsync(string name, GroupSnapshot view, ServerCallContext context) =>

@@ -14,10 +14,10 @@ internal static class TcpPath
         ? null
         : new("no-tcp", true, $"{member.Address} is {member.Name}, an alive member, and {Refusal(probe)}. While it leads, this node has no steward.", Remedy(member, probe));
 
-    /// <summary>The elected leader, where that is another node which is alive, and whose steward this one does not have; null otherwise.</summary>
+    /// <summary>The elected leader, where it is alive and this node does not have its steward, be it its own; null otherwise.</summary>
     /// <param name="leaderFor">How long it has led, as far as this node saw.</param>
     public static Member? LeaderOutOfReach(GroupSnapshot view, StewardState steward, TimeSpan leaderFor) =>
-        steward == StewardState.Absent && leaderFor >= Grace && view is { Grade: LeaderGrade.Fenced, Leader: { } id } && id != view.Self && view.Find(id) is { Status: MemberStatus.Alive } leader
+        steward == StewardState.Absent && leaderFor >= Grace && view is { Grade: LeaderGrade.Fenced, Leader: { } id } && view.Find(id) is { Status: MemberStatus.Alive } leader
             ? leader
             : null;
 
@@ -31,6 +31,10 @@ internal static class TcpPath
                 + "give machines and switches one MTU.")
             : new("no-steward", true, $"{leader.Name} leads, and {Refusal(probe)}. {Meanwhile}", Remedy(leader, probe));
     }
+
+    /// <summary>The same where this node leads: its reeve goes to its steward by TCP like any other.</summary>
+    public static Finding OfOwnSteward(Member self) => new("no-steward", true, "This node leads, and does not reach its own steward.",
+        $"Allow TCP port {self.Address.Port} into this machine, also from itself: 'nft list ruleset' shows what forbids it. If nothing does, see whether it gets processor time.");
 
     /// <summary>What to say where this node has given up the lead of late; null where it hasn't.</summary>
     public static Finding? OfSteppedDown(FlockStanding standing, NodeFacts node) => standing.Election is { } election && standing.ReadAt < election.ReluctantUntil
