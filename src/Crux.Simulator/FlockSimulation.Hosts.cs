@@ -141,7 +141,21 @@ public sealed partial class FlockSimulation
     /// <summary>Kills a node's process: no goodbye, and nothing reaches it any more.</summary>
     public void Crash(int node) => Stop(_nodes[node]);
 
-    /// <summary>Ends a node's process in order, with its goodbyes.</summary>
+    /// <summary>Tells a running node that its process is about to end: see <see cref="FlockMachine.Retire"/>.</summary>
+    public void Retire(int node) => At(_nodes[node]).Ask(_nodes[node], (machine, now, outbox) => machine.Retire(now, outbox));
+
+    /// <summary>Whether the others can do without a running node that retires.</summary>
+    public bool MayLeave(int node) => _nodes[node].Machine!.MayLeave;
+
+    /// <summary>Has a running node hand the lead over and stay; false where it goes on, as <see cref="FlockMachine.StepDown"/> says.</summary>
+    public bool StepDown(int node)
+    {
+        var isDone = false;
+        At(_nodes[node]).Ask(_nodes[node], (machine, now, outbox) => isDone = machine.StepDown(now, outbox));
+        return isDone;
+    }
+
+    /// <summary>Ends a node's process now, with its goodbyes.</summary>
     public void Leave(int node)
     {
         var leaver = _nodes[node];

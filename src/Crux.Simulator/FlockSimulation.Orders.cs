@@ -14,8 +14,7 @@ public sealed partial class FlockSimulation
         var authority = host.Machine!.Authority;
         var order = OperatorOrder.Sign(
             kind, authority, new Id128(_random.NextUInt64(), _random.NextUInt64()), authority.HighestSequence + 1, payload, operatorKey);
-        At(host).Step(host, (machine, now, outbox) => problem = machine.PlaceOrder(now, order.Raw.Span, outbox));
-        At(host).TickWhileDue(host);
+        At(host).Ask(host, (machine, now, outbox) => problem = machine.PlaceOrder(now, order.Raw.Span, outbox));
         return problem;
     }
 

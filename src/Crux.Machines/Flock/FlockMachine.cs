@@ -30,6 +30,9 @@ public sealed partial class FlockMachine : IDisposable
     /// <summary>The same while a large flock forms, and the longest that its scan waits: rumours and beats bring a step about as often anyway.</summary>
     public static readonly TimeSpan FormingStirPeriod = TimeSpan.FromMilliseconds(350);
 
+    /// <summary>How long a voter that stops waits at most until the others can do without it.</summary>
+    public static readonly TimeSpan LongestRetirement = TimeSpan.FromSeconds(1.5);
+
     private readonly FlockState _state;
     private readonly Rumors _rumors;
     private readonly BlobFetch _blobs;
@@ -238,8 +241,8 @@ public sealed partial class FlockMachine : IDisposable
     }
 
     /// <summary>
-    /// The process is about to end: whom the others need to elect a leader asks them to do without it. Go on as before until <see cref="MayLeave"/>, for a
-    /// second or two at most, and then <see cref="Leave"/>.
+    /// The process is about to end: whom the others need to elect a leader asks them to do without it. Go on as before until <see cref="MayLeave"/>, for
+    /// <see cref="LongestRetirement"/> at most, and then <see cref="Leave"/>.
     /// </summary>
     public void Retire(Instant now, FlockOutbox outbox)
     {

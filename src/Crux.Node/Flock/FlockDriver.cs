@@ -28,9 +28,6 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
     // Longer than any datagram of ours, so that an oversized one is seen as such and not as one that was cut to measure.
     private const int BufferBytes = 2048;
 
-    /// <summary>How long a voter that stops waits at most until the others can do without it.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1.5);
-
     private static readonly TimeSpan BetweenGoodbyes = TimeSpan.FromMilliseconds(20);
 
     private readonly FlockMachine _machine;
@@ -227,7 +224,7 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
     // Most of a flock may be switched off at once: who votes stays until the rest can elect without it.
     private async Task RetireAsync(byte[] buffer)
     {
-        var until = _clock.Now() + Patience;
+        var until = _clock.Now() + FlockMachine.LongestRetirement;
         _machine.Retire(_clock.Now(), _outbox);
         Flush();
         while (_ending == Ending.Goodbye && !_machine.MayLeave && _clock.Now() < until)

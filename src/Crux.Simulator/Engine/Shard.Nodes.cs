@@ -37,6 +37,14 @@ internal sealed partial class Shard
         Flush(node);
     }
 
+    /// <summary>The same for what a node's own process or its operator wants, which may end a lease: the checkers hear of that at once.</summary>
+    public void Ask(SimulatedNode node, Action<FlockMachine, Instant, FlockOutbox> act)
+    {
+        Step(node, act);
+        TickWhileDue(node);
+        LookAtLeader(node);
+    }
+
     public void TickWhileDue(SimulatedNode node)
     {
         for (var ticks = 0; node.WorldAt(node.Machine!.NextDeadline) <= Now; ticks++)

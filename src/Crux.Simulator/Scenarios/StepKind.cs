@@ -15,8 +15,11 @@ public enum StepKind
     /// <summary>Kills processes.</summary>
     Crash,
 
-    /// <summary>Ends processes in order.</summary>
+    /// <summary>Ends processes in order: who votes stays until it can be spared.</summary>
     Leave,
+
+    /// <summary>The leader hands over and stays, as one does whose TCP port nobody reaches.</summary>
+    StepDown,
 
     /// <summary>Halts processes for a while.</summary>
     Pause,

@@ -35,6 +35,7 @@ internal static class StepReader
     private static NodePick StandardNodes(StepKind kind) => kind switch
     {
         StepKind.PowerOn => new NodePick(NodePickKind.Down),
+        StepKind.StepDown => new NodePick(NodePickKind.Leader),
         StepKind.ClockRate => NodePick.All,
         _ => new NodePick(NodePickKind.Some, 1),
     };

@@ -111,7 +111,7 @@ internal sealed class TestFlock(ulong seed)
         node.IsDead = true;
     }
 
-    /// <summary>Stops nodes at the same moment, as their daemons do: each leaves when it may, or after 1.5 s.</summary>
+    /// <summary>Stops nodes at the same moment, as their daemons do: each leaves when it may, or when its patience ends.</summary>
     public void Stop(params IEnumerable<TestNode> nodes)
     {
         var staying = nodes.ToList();
@@ -120,7 +120,7 @@ internal sealed class TestFlock(ulong seed)
             node.Machine.Retire(Now, node.Outbox);
             Flush(node);
         }
-        for (var end = Now + TimeSpan.FromSeconds(1.5); staying.Count > 0; Run(LookPeriod))
+        for (var end = Now + FlockMachine.LongestRetirement; staying.Count > 0; Run(LookPeriod))
         {
             foreach (var node in staying.Where(node => node.Machine.MayLeave || Now >= end).ToList())
             {

@@ -35,6 +35,16 @@ public sealed class ScenarioRunTests
         AssertHeld(result);
     }
 
+    [Theory]
+    [InlineData("leader-steps-down", 3)]
+    [InlineData("voters-leave", 1)]
+    public void The_lead_goes_on_to_another_each_time_that_it_is_given_up(string name, int times)
+    {
+        var result = new ScenarioRun(ScenarioLibrary.Read(name) with { Nodes = 40 }, 1).Run(TestContext.Current.CancellationToken);
+        AssertHeld(result);
+        Assert.Equal(times, result.LeaderChanges);
+    }
+
     /// <summary>In so many blocks of one member each views are compared at once and more often; otherwise this takes over two seconds.</summary>
     [Fact]
     public void Hundreds_of_scattered_members_see_each_other_soon()
@@ -167,6 +177,7 @@ public sealed class ScenarioRunTests
     [Theory]
     [InlineData("""{ "nodes": 10, "timeline": [{ "do": "await" }, { "do": "crash", "nodes": 20 }] }""", "this is for 20 nodes, and there were 9")]
     [InlineData("""{ "nodes": 10, "timeline": [{ "do": "crash" }] }""", "none runs yet")]
+    [InlineData("""{ "nodes": 10, "timeline": [{ "do": "await" }, { "do": "stepDown", "nodes": 1 }] }""", "did not step down")]
     public void A_step_that_finds_too_few_nodes_fails_the_run(string text, string lesson) => Assert.Contains(Run(text).Failures, failure => failure.Contains(lesson, StringComparison.Ordinal));
 
     /// <summary>It chose among those that ran, which are on already.</summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Crux.Machines;
+using Crux.Machines.Flock;
 
 namespace Crux.Simulator.Scenarios.Running;
 
@@ -9,11 +10,17 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
 {
     private const int MostNamed = 5;
 
+    /// <summary>How often one that retires is asked whether it may leave; a daemon asks after every datagram.</summary>
+    private static readonly TimeSpan RetirementGrain = TimeSpan.FromMilliseconds(1);
+
     private readonly PriorityQueue<Action, (TimeSpan At, int Order)> _ends = new();
     private int _order;
 
     /// <summary>What could not be done, and so fails the run.</summary>
     public List<string> Refused { get; } = [];
+
+    /// <summary>Processes that were told to end, and still run.</summary>
+    public int Retiring { get; private set; }
 
     /// <summary>When the next deed that lasts ends.</summary>
     public TimeSpan EndsAt => _ends.TryPeek(out _, out var first) ? first.At : TimeSpan.MaxValue;
@@ -67,7 +74,11 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
                 world.Crash(node);
                 break;
             case StepKind.Leave when world.IsRunning(node):
-                world.Leave(node);
+                Retire(node);
+                break;
+            case StepKind.StepDown:
+                if (!world.IsRunning(node) || !world.StepDown(node))
+                    Refused.Add(string.Create(CultureInfo.InvariantCulture, $"line {step.Line}: node{node} did not step down: only an elected leader does, whose voters are settled and another of them here, and once in twenty minutes"));
                 break;
             case StepKind.Pause when world.IsRunning(node):
                 world.Pause(node, step.For!.Value);
@@ -97,6 +108,24 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
                 Replace(step, node);
                 break;
         }
+    }
+
+    private void Retire(int node)
+    {
+        world.Retire(node);
+        Retiring++;
+        LeaveOnceSpared(node, world.Now + FlockMachine.LongestRetirement);
+    }
+
+    private void LeaveOnceSpared(int node, TimeSpan latest)
+    {
+        if (world.Now < latest && !world.MayLeave(node))
+        {
+            EndAfter(RetirementGrain, () => LeaveOnceSpared(node, latest));
+            return;
+        }
+        world.Leave(node);
+        Retiring--;
     }
 
     // Machines that come up where, or as, others are or were.

@@ -37,7 +37,7 @@ internal sealed class NodePicker(FlockSimulation world, ScenarioFile scenario, S
     }
 
     private List<int> Numbers(IReadOnlyList<int> numbers) => numbers.All(number => number < world.Count)
-        ? [.. numbers]
+        ? [.. numbers.Distinct()]
         : throw new ScenarioException($"{scenario.Name}: there are nodes 0 to {world.Count - 1}, and a step names node {numbers.Max()}.");
 
     private List<int> Where(Func<SimulatedNode, bool> holds) => [.. world.Nodes.Where(holds).Select(node => node.Index)];

@@ -125,6 +125,9 @@ public sealed class ScenarioRun
         // What was done now shows now: machines that were started have begun, and whoever is gone is missing.
         _world.Run(TimeSpan.Zero);
         _chronicle.Look();
+        // The next step may start them again.
+        while (_deeds.Retiring > 0)
+            Advance(_deeds.EndsAt, cancellationToken);
     }
 
     private void Await(Step step, CancellationToken cancellationToken)
