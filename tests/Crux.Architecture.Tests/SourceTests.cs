@@ -28,6 +28,9 @@ public sealed partial class SourceTests
     [GeneratedRegex(@"^\s*#\s*(?:region|pragma warning disable)|\bNotImplementedException\b|//.*\b(?:TO" + @"DO|FIX" + @"ME|HA" + @"CK)\b|\bSkip\s*=\s*""", RegexOptions.Multiline)]
     private static partial Regex Leftover { get; }
 
+    [GeneratedRegex(@"flushToDisk|\.Flush\(true\)", RegexOptions.IgnoreCase)]
+    private static partial Regex DeafFlush { get; }
+
     [Fact]
     public void A_file_is_short_enough_to_hold_one_thing()
     {
@@ -85,6 +88,13 @@ public sealed partial class SourceTests
     {
         var breaches = Repository.Sources("src").Where(file => Repository.Read(file).Contains("[Range(typeof(", StringComparison.Ordinal));
         Broken.None(breaches, "RangeAttribute parses on first use, unguarded (dotnet/runtime issue 1143); TimeSpanRange does not:");
+    }
+
+    [Fact]
+    public void Nothing_is_flushed_in_a_way_that_hides_a_failure()
+    {
+        var breaches = Repository.Sources("src").Where(file => DeafFlush.IsMatch(Repository.Read(file)));
+        Broken.None(breaches, ".NET does not tell when fsync fails; DurableFile.Flush does:");
     }
 
     [Fact]

@@ -36,6 +36,27 @@ public sealed class SecretTests
         Assert.Equal("old", await File.ReadAllTextAsync(folder.At(there), TestContext.Current.CancellationToken));
     }
 
+    /// <summary>Who found the other's key in its way deleted that, and the other had said that it was there.</summary>
+    [Fact]
+    public async Task Of_several_at_once_one_makes_the_pair_and_the_others_leave_it_alone()
+    {
+        for (var round = 0; round < 10; round++)
+        {
+            using var folder = new TemporaryFolder();
+            using var together = new Barrier(4);
+            var runs = await Task.WhenAll(Enumerable.Range(0, together.ParticipantCount).Select(_ => Task.Factory.StartNew(
+                () =>
+                {
+                    together.SignalAndWait(TestContext.Current.CancellationToken);
+                    return Transcript.OfAsync("secret", "new", "prod", "--out", folder.Path);
+                },
+                TestContext.Current.CancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap()));
+            Assert.Single(runs, run => run.Code == ExitCode.Ok);
+            using var key = OperatorKey.Read(folder.At("prod.operator"));
+            Assert.Equal(key.PublicKey, FlockFile.Read(folder.At("prod.flock")).OperatorPublicKey.ToArray());
+        }
+    }
+
     [Fact]
     public async Task A_folder_that_is_missing_comes_with_how_to_make_it()
     {

@@ -50,6 +50,17 @@ public sealed class RunTests : IDisposable
         Assert.DoesNotContain("Description:", fulcrum.Output, StringComparison.Ordinal);
     }
 
+    /// <summary>The runtime's own locks are switched off in fulcrum.</summary>
+    [Fact]
+    public async Task A_second_daemon_is_kept_off_the_state_of_the_first()
+    {
+        await using var first = FulcrumProcess.Start(_files.Directory, _files.Flags("run", 1));
+        await first.Says("serves on");
+        await using var second = FulcrumProcess.Start(_files.Directory, [.. _files.Flags("run", 2).Select(word => word == "state2" ? "state1" : word)]);
+        Assert.Equal(3, await second.Exit());
+        await second.Says("Another fulcrum runs with the state");
+    }
+
     [Fact]
     public async Task Settings_come_from_a_file_then_the_environment_then_flags()
     {

@@ -52,15 +52,18 @@ internal static class SecretCommand
         }
         using var key = OperatorKey.Create();
         var flock = FlockFile.Create(key.PublicKey);
+        var isKeyMine = false;
         try
         {
             key.Write(keyPath);
+            isKeyMine = true;
             flock.Write(flockPath);
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            // Neither was there a moment ago; half a pair would stand in the way of the next try.
-            File.Delete(keyPath);
+            // Half a pair would stand in the way of the next try. But a key that was in the way is of another who came in the same moment, and its only copy.
+            if (isKeyMine)
+                File.Delete(keyPath);
             throw new Failure(ExitCode.Refused, $"The files can't be written to {Path.GetFullPath(folder)}: {problem.Message} Name another folder with --out.");
         }
         run.Answer(

@@ -1,3 +1,5 @@
+using Crux.Node.Security;
+
 namespace Crux.Daemon.Check;
 
 /// <summary>Whether the user that asks can put files into a directory, or make it where it is missing.</summary>
@@ -17,7 +19,7 @@ internal static class DirectoryProbe
             {
                 // A full disk takes a name, and nothing to put under it.
                 file.Write(new byte[4096]);
-                file.Flush(flushToDisk: true);
+                DurableFile.Flush(file, "one to try it");
             }
             return null;
         }

@@ -17,24 +17,30 @@ internal sealed class StateLock : IDisposable
     /// <param name="directory">The flock's directory; it exists.</param>
     /// <exception cref="NodeStartException">Another process has it; the message says what to do.</exception>
     /// <exception cref="IOException">The disk refuses, or the directory may not be written.</exception>
-    public static StateLock Take(string directory)
+    public static StateLock Take(string directory) => TryTake(Path.Combine(directory, FileName))
+        ?? throw new NodeStartException($"Another fulcrum runs with the state in {directory}: stop it, or give this one a directory of its own with --state.");
+
+    /// <summary>Takes the one at <paramref name="path"/>; null where another process has it.</summary>
+    /// <exception cref="IOException">The disk refuses.</exception>
+    public static StateLock? TryTake(string path)
     {
-        var path = Path.Combine(directory, FileName);
         try
         {
-            return new StateLock(new FileStream(path, new FileStreamOptions
+            var file = new FileStream(path, new FileStreamOptions
             {
                 Mode = FileMode.OpenOrCreate, Access = FileAccess.ReadWrite, Share = FileShare.None, UnixCreateMode = DurableFile.OwnerOnly,
-            }));
+            });
+            // .NET has done so already, unless it was told not to, as in fulcrum.
+            if (Posix.TryLock(file.SafeFileHandle))
+                return new StateLock(file);
+            file.Dispose();
+            return null;
         }
-        catch (IOException problem) when (problem.HResult == WouldBlock)
+        catch (IOException problem) when (problem.HResult == Posix.WouldBlock)
         {
-            throw new NodeStartException($"Another fulcrum runs with the state in {directory}: stop it, or give this one a directory of its own with --state.", problem);
+            return null;
         }
     }
 
     public void Dispose() => _file.Dispose();
-
-    // What .NET makes of EWOULDBLOCK when it locks a file (EAGAIN, 11 on Linux).
-    private const int WouldBlock = 11;
 }

@@ -79,7 +79,7 @@ internal sealed class AuditFile
         try
         {
             file.Write(entry);
-            file.Flush(flushToDisk: true);
+            DurableFile.Flush(file, file.Name);
         }
         catch
         {

@@ -83,7 +83,7 @@ internal sealed class HealthJournalFile : IHealthJournal
     public void Flush()
     {
         if (_file is { } file)
-            RandomAccess.FlushToDisk(file);
+            Posix.Flush(file, _path);
     }
 
     /// <inheritdoc/>
@@ -99,7 +99,7 @@ internal sealed class HealthJournalFile : IHealthJournal
                 length = Write(file, Head(), length);
                 foreach (var entry in entries)
                     length = Write(file, Shape(entry), length);
-                RandomAccess.FlushToDisk(file);
+                Posix.Flush(file, _path);
             }
             File.Move(temporary, _path, overwrite: true);
             Posix.FlushDirectory(Path.GetDirectoryName(_path)!);

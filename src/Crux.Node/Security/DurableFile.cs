@@ -37,6 +37,17 @@ public static class DurableFile
         }
     }
 
+    /// <summary>Puts what was written to <paramref name="file"/> on disk, or says that it is not there.</summary>
+    /// <param name="file">Open for writing.</param>
+    /// <param name="path">What to call it in an error.</param>
+    /// <exception cref="IOException">The disk refuses.</exception>
+    public static void Flush(FileStream file, string path)
+    {
+        ArgumentNullException.ThrowIfNull(file);
+        file.Flush();
+        Posix.Flush(file.SafeFileHandle, path);
+    }
+
     private static void Write(string path, ReadOnlySpan<byte> content, bool overwrite)
     {
         var full = Path.GetFullPath(path);
@@ -58,9 +69,13 @@ public static class DurableFile
                 File.SetUnixFileMode(file.SafeFileHandle, OwnerOnly);
                 DemandPrivacy(path, File.GetUnixFileMode(file.SafeFileHandle));
                 file.Write(content);
-                file.Flush(flushToDisk: true);
+                Flush(file, path);
             }
-            File.Move(temporary, full, overwrite);
+            // .NET looks whether the name is free, and then renames: of two at once both would succeed.
+            if (!overwrite && Posix.TryLink(temporary, full))
+                Discard(temporary);
+            else
+                File.Move(temporary, full, overwrite);
         }
         catch (UnauthorizedAccessException refused)
         {

@@ -21,7 +21,7 @@ internal sealed class LocalNames : ILocalNames
     private readonly string _path;
     private readonly string _proc;
     private readonly Lock _gate = new();
-    private DateTime _readAt;
+    private FileVersion? _read;
     private NameMap _map = NameMap.Empty;
     // Only the default one may: whoever names a map wants it to be there.
     private bool _mayBeMissing;
@@ -94,21 +94,21 @@ internal sealed class LocalNames : ILocalNames
             if (_mayBeMissing && !DurableFile.IsThere(_path))
                 return null;
             _mayBeMissing = false;
-            if (File.GetLastWriteTimeUtc(_path) != _readAt)
-                Read();
+            if (!File.Exists(_path))
+                throw new FormatException("It is not there. Make it, or name another with --identities.");
+            // Before the content: a change in between is then seen the next time.
+            var version = Posix.VersionOf(_path);
+            if (version != _read)
+                (_map, _read) = (Read(version.Bytes), version);
             return _map;
         }
     }
 
-    private void Read()
+    private NameMap Read(long bytes)
     {
-        // Before the content: a change in between is then seen the next time.
-        var writtenAt = File.GetLastWriteTimeUtc(_path);
-        if (!File.Exists(_path))
-            throw new FormatException("It is not there. Make it, or name another with --identities.");
         if (!SecretFile.Trusts(Posix.OwnerOf(_path), Posix.EffectiveUser) || (File.GetUnixFileMode(_path) & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)) != 0)
             throw new FormatException($"Others than root could change it. Run 'chown root {_path}' and 'chmod 644 {_path}'.");
-        if (new FileInfo(_path).Length > MaxBytes)
+        if (bytes > MaxBytes)
             throw new FormatException($"It is longer than {MaxBytes} bytes.");
         var map = NameMap.Parse(File.ReadAllLines(_path));
         if (map.CgroupLine > 0 && !ProcessCgroup.IsKnown(_proc))
@@ -117,6 +117,6 @@ internal sealed class LocalNames : ILocalNames
                 $"Line {map.CgroupLine} names a cgroup, and this machine has cgroups of version 1 alone, which don't tell services apart. "
                 + "Boot it with systemd.unified_cgroup_hierarchy=1, or map users.");
         }
-        (_map, _readAt) = (map, writtenAt);
+        return map;
     }
 }

@@ -32,6 +32,15 @@ public sealed class AuditFileTests : IDisposable
     }
 
     [Fact]
+    public void An_order_that_the_disk_fails_to_keep_is_not_said_to_be_kept()
+    {
+        Open().Note(Order(1));
+        var file = AuditFile.Open(_directory["state"], new BlocId("hall"), "mill");
+        Assert.IsType<IOException>(FailingDisk.Run(() => file.Append(new TakenOrder(2, Order(2)))));
+        Assert.Equal([1UL], Open().Taken.Select(taken => taken.Order.Sequence));
+    }
+
+    [Fact]
     public void A_record_that_ends_in_the_middle_of_an_order_loses_that_one_and_says_so()
     {
         var trail = Open();

@@ -32,6 +32,20 @@ public sealed class HealthJournalFileTests : IDisposable
     }
 
     [Fact]
+    public void A_disk_that_fails_to_keep_is_told_of_and_the_old_book_stays()
+    {
+        using (var journal = Open(out _))
+        {
+            journal.Append([Entry(1)]);
+            Assert.IsType<IOException>(FailingDisk.Run(journal.Flush));
+            Assert.IsType<IOException>(FailingDisk.Run(() => journal.Replace([Entry(2)])));
+        }
+
+        using var again = Open(out var kept);
+        Assert.Equal([1L], kept.Select(entry => entry.AtUnixMs));
+    }
+
+    [Fact]
     public void A_file_cut_anywhere_gives_what_was_before_the_cut_and_goes_on_from_there()
     {
         using (var journal = Open(out _))

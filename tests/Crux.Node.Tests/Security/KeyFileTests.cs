@@ -116,6 +116,24 @@ public sealed class KeyFileTests : IDisposable
         Assert.Equal(OwnerOnly, File.GetUnixFileMode(path));
     }
 
+    /// <summary>.NET did not tell, and what was not on disk took the place of what was.</summary>
+    [Fact]
+    public void What_the_disk_fails_to_keep_replaces_nothing()
+    {
+        var path = _directory.Write("record", "old");
+        Assert.IsType<IOException>(FailingDisk.Run(() => DurableFile.Replace(path, "new"u8)));
+        Assert.Equal("old", File.ReadAllText(path));
+        Assert.Equal([path], Directory.GetFiles(_directory[""]));
+    }
+
+    [Fact]
+    public void A_name_that_is_taken_between_the_look_and_the_rename_stays_the_others()
+    {
+        var (mine, others) = (_directory.Write("mine", "mine"), _directory.Write("others", "others"));
+        Assert.Throws<IOException>(() => Posix.TryLink(mine, others));
+        Assert.Equal("others", File.ReadAllText(others));
+    }
+
     [Fact]
     public void An_operator_key_comes_back_from_its_file()
     {

@@ -40,6 +40,19 @@ public sealed class LocalNamesTests : IDisposable
         Assert.Null(names.FindProblem(Stranger, NoCgroup, "web"));
     }
 
+    /// <summary>The link's own time was looked at, and a user that was taken out kept its names until a restart.</summary>
+    [Fact]
+    public void A_map_behind_a_link_counts_at_once_when_it_is_changed()
+    {
+        Write($"{Stranger} web\n", 0);
+        var names = LocalNames.Open(File.CreateSymbolicLink(_directory["link"], _directory["map"]).FullName);
+        Assert.Null(names.FindProblem(Stranger, NoCgroup, "web"));
+
+        // With the time that it had, as files of a store have.
+        Write($"{Stranger} other\n", 0);
+        Assert.NotNull(names.FindProblem(Stranger, NoCgroup, "web"));
+    }
+
     [Fact]
     public void A_cgroup_may_be_what_its_lines_and_those_of_the_ones_around_it_say()
     {
