@@ -55,6 +55,10 @@ public sealed class CruxNode : IAsyncDisposable
     /// <exception cref="NodeStartException">It can't be used; the message says what to do.</exception>
     public static void CheckIdentities(string? path) => LocalNames.Open(path);
 
+    /// <summary>Whether what is at <paramref name="path"/> is a socket: nothing else is cleared away for one.</summary>
+    /// <exception cref="IOException">It can't be looked at.</exception>
+    public static bool IsSocket(string path) => Posix.IsSocket(path);
+
     /// <summary>How the start-up stands.</summary>
     public BootReport Boot => _boot.Report;
 

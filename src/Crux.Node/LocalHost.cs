@@ -185,7 +185,7 @@ internal sealed class LocalHost : IAsyncDisposable
 
     private static void ClearStale(string path)
     {
-        if (!File.Exists(path))
+        if (!Path.Exists(path))
             return;
         if (!Posix.IsSocket(path))
             throw new NodeStartException($"{path} is there, and is no socket. Move it away, or name another path with --socket.");

@@ -19,6 +19,17 @@ public sealed class NodeIdentityTests
     }
 
     [Fact]
+    public async Task A_node_that_runs_behind_another_socket_keeps_its_key()
+    {
+        using var folder = new TemporaryFolder();
+        await File.WriteAllTextAsync(folder.At("node.key"), "key", TestContext.Current.CancellationToken);
+        string[] command = ["--socket", folder.At("none.sock"), "node", "new-identity", "--state", folder.Path];
+        using (Node.Flock.FlockStore.Open(folder.Path, new BlocId("main"), "prod"))
+            Assert.Contains("Stop it first", (await Transcript.OfAsync(command)).Error, StringComparison.Ordinal);
+        Assert.Contains("shred -u", (await Transcript.OfAsync(command)).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_node_that_runs_keeps_its_key()
     {
         await using var node = await StaticNode.StartAsync();

@@ -46,6 +46,45 @@ public sealed class CheckTests : IDisposable
         await check.Says("A fulcrum answers on");
     }
 
+    /// <summary>Of each it said that all was well. The first two meant 24 and 12 days, and the start failed at the others.</summary>
+    [Theory]
+    [InlineData("CRUX__KEYPERIOD", "24:00:00", "from 24 hours on with days")]
+    [InlineData("CRUX__KEYPERIOD", "12", "write hours, minutes and seconds")]
+    [InlineData("LOGGING__LOGLEVEL__DEFAULT", "Info", "write one of Trace, Debug, Information")]
+    public async Task A_setting_that_does_not_mean_what_it_seems_to_is_told(string key, string value, string lesson)
+    {
+        await using var check = FulcrumProcess.Start(_files.Directory, _files.Flags("check", 1), (key, value));
+        Assert.Equal(3, await check.Exit());
+        await check.Says(lesson);
+    }
+
+    [Theory]
+    [InlineData("state1", "state1 is no directory")]
+    [InlineData("1.sock", "is no socket")]
+    [InlineData("1.sock/file", "is no socket")]
+    [InlineData("state1/flock/tests/mill/vote", "vote is damaged")]
+    public async Task A_file_that_a_start_would_stumble_over_is_told(string name, string lesson)
+    {
+        var path = Path.Combine(_files.Directory, name);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        Node.Security.DurableFile.Create(path, "rubbish"u8);
+        await using var check = FulcrumProcess.Start(_files.Directory, _files.Flags("check", 1));
+        Assert.Equal(3, await check.Exit());
+        await check.Says(lesson);
+    }
+
+    /// <summary>The first was left out without a word; the second, which any user can do to a file that all may read, kept the node from starting.</summary>
+    [Fact]
+    public async Task Settings_are_read_though_their_file_is_hidden_and_somebody_has_locked_it()
+    {
+        var path = Path.Combine(_files.Directory, ".fulcrum.json");
+        await File.WriteAllTextAsync(path, """{ "Crux": { "Rakc": "r1" } }""", TestContext.Current.CancellationToken);
+        using var locked = File.OpenHandle(path, share: FileShare.None);
+        await using var check = FulcrumProcess.Start(_files.Directory, [.. _files.Flags("check", 1), "--config", path]);
+        Assert.Equal(0, await check.Exit());
+        await check.Says("Nobody reads Crux:Rakc");
+    }
+
     [Fact]
     public async Task A_typing_error_in_a_setting_is_a_warning()
     {

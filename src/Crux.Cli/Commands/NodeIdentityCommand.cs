@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Json;
+using Crux.Node.Flock;
 
 namespace Crux.Cli.Commands;
 
@@ -35,6 +36,8 @@ internal static class NodeIdentityCommand
         {
             // Not File.Exists: that says no of what one may not look at.
             File.GetAttributes(path);
+            if (FlockStore.IsInUse(state))
+                throw new Failure(ExitCode.Refused, $"A fulcrum runs with the state in {state}: it would keep its identity. Stop it first with 'systemctl stop fulcrum'.");
             for (var i = 1; File.Exists(aside); i++)
                 aside = $"{path}.replaced-{i}";
             File.Move(path, aside);
@@ -48,6 +51,7 @@ internal static class NodeIdentityCommand
             throw new Failure(ExitCode.Refused, $"You may not change {state}. Run it with sudo.");
         }
         run.Answer(() => new NewIdentityJson(aside), terminal => terminal.Out.WriteLine($"The key is now {aside}. At its next start fulcrum takes a new identity; where admission asks for it, approve that."));
+        run.Warn($"On a copy that is the key with which the original still runs: 'shred -u {aside}' once this machine is back in its flock.");
         return ExitCode.Ok;
     }
 

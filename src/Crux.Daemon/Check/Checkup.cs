@@ -18,7 +18,7 @@ internal static class Checkup
             findings.Add(File(options));
         findings.Add(Identities(options.Identities));
         await NetworkAsync(options, findings);
-        findings.Add(StateCheck.Look(options.StateDirectory));
+        findings.Add(StateCheck.Look(options));
         findings.Add(SocketCheck.Look(options.Socket));
         findings.AddRange(MachineCheck.Look());
         return findings;

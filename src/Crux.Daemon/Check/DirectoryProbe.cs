@@ -11,8 +11,10 @@ internal static class DirectoryProbe
         directory = Path.GetFullPath(directory);
         // The nearest one that is there already: what is missing beneath it, the node makes.
         var present = directory;
-        while (!Directory.Exists(present) && Path.GetDirectoryName(present) is { } parent)
+        while (!Path.Exists(present) && Path.GetDirectoryName(present) is { } parent)
             present = parent;
+        if (!Directory.Exists(present))
+            return $"{present} is no directory";
         try
         {
             using (var file = new FileStream(Path.Combine(present, $".crux-check-{Path.GetRandomFileName()}"), new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Options = FileOptions.DeleteOnClose }))

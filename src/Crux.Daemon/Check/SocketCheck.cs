@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Crux.Node;
 
 namespace Crux.Daemon.Check;
 
@@ -11,7 +12,7 @@ internal static class SocketCheck
     {
         if (string.IsNullOrWhiteSpace(path))
             return Finding.Fail(Check, "There is no socket path: give --socket PATH.");
-        if (!File.Exists(path))
+        if (!Path.Exists(path))
         {
             // Before the first start it is as it should be: systemd makes the directory, and takes it away again.
             return Path.GetDirectoryName(Path.GetFullPath(path)) is { } directory && DirectoryProbe.Look(directory) is { } problem
@@ -21,13 +22,15 @@ internal static class SocketCheck
         using var probe = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
+            if (!CruxNode.IsSocket(path))
+                return Finding.Fail(Check, $"{path} is there, and is no socket: move it away, or give another --socket.");
             probe.Connect(new UnixDomainSocketEndPoint(path));
         }
         catch (SocketException problem) when (problem.SocketErrorCode == SocketError.ConnectionRefused)
         {
             return Finding.Ok(Check, $"{path} was left behind by a process that is gone, and will be replaced.");
         }
-        catch (Exception problem) when (problem is SocketException or ArgumentException)
+        catch (Exception problem) when (problem is SocketException or ArgumentException or IOException)
         {
             return Finding.Fail(Check, $"{path} can't be used: {problem.Message} Give another --socket.");
         }

@@ -1,14 +1,16 @@
 using Crux.Node;
+using Crux.Node.Flock;
 
 namespace Crux.Daemon.Check;
 
-/// <summary>Whether the node can keep its key.</summary>
+/// <summary>Whether the node can keep its key, and read what it kept of its flock.</summary>
 internal static class StateCheck
 {
     private const string Check = "state";
 
-    public static Finding Look(string directory)
+    public static Finding Look(CruxNodeOptions options)
     {
+        var directory = options.StateDirectory;
         if (string.IsNullOrWhiteSpace(directory))
             return Finding.Fail(Check, "There is no state directory: give --state DIRECTORY.");
         if (DirectoryProbe.Look(directory) is { } problem)
@@ -18,6 +20,8 @@ internal static class StateCheck
         }
         try
         {
+            if (options.Problems().Count == 0)
+                FlockStore.Check(directory, new BlocId(options.Bloc), options.Flock);
             return CruxNode.FindIdentity(directory) is { } id
                 ? Finding.Ok(Check, $"{directory} keeps the key of node {id}.")
                 : Finding.Ok(Check, $"{directory} can be written; the node's key is made at the first start.");

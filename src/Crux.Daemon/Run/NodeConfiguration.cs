@@ -2,6 +2,9 @@ using System.CommandLine;
 using Crux.Client;
 using Crux.Node;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.FileProviders;
+using Microsoft.Extensions.FileProviders.Physical;
+using Microsoft.Extensions.Logging;
 
 namespace Crux.Daemon.Run;
 
@@ -37,14 +40,20 @@ internal sealed class NodeConfiguration
             throw new NodeStartException($"There is no configuration file {named}: give --config the path of an appsettings.json.");
         try
         {
+            var own = Path.GetFullPath(named ?? FileName);
+            // The usual one does not see a file whose name begins with a dot; this one fails in a working directory that the user may not enter.
+            using var folder = named is null ? null : new PhysicalFileProvider(Path.GetDirectoryName(own)!, ExclusionFilters.None);
             var root = new ConfigurationBuilder()
                 .AddJsonFile(Path.Combine(AppContext.BaseDirectory, FileName), optional: true)
                 .AddJsonFile(SystemPath, optional: true)
-                .AddJsonFile(Path.GetFullPath(named ?? FileName), optional: true)
+                .AddJsonFile(folder, folder is null ? own : Path.GetFileName(own), optional: true, reloadOnChange: false)
                 .AddEnvironmentVariables()
                 .AddInMemoryCollection(flags.Settings(parsed))
                 .Build();
             var section = root.GetSection(CruxNodeOptions.Section);
+            if (section[nameof(CruxNodeOptions.KeyPeriod)] is { } period && !PeriodText.TryParse(period, out _))
+                throw new FormatException($"Crux:KeyPeriod is '{period}': {PeriodText.Form}");
+            DemandLevels(root);
             var options = section.Get<CruxNodeOptions>() ?? new CruxNodeOptions();
             // The binder takes lists item by item (CRUX__RANGES__0), and drops without a word what was given as one text.
             Replace(options.Ranges, Items(section["Ranges"]));
@@ -62,6 +71,16 @@ internal sealed class NodeConfiguration
         catch (Exception closed) when (closed is UnauthorizedAccessException or IOException)
         {
             throw new NodeStartException($"The configuration can't be read: {closed.Message} The user that runs fulcrum ({Environment.UserName}) must be able to.", closed);
+        }
+    }
+
+    // The logging finds out only when it is built, and throws.
+    private static void DemandLevels(IConfiguration root)
+    {
+        foreach (var (key, value) in root.GetSection("Logging").AsEnumerable())
+        {
+            if (key.Contains(":LogLevel:", StringComparison.OrdinalIgnoreCase) && !string.IsNullOrEmpty(value) && !Enum.TryParse<LogLevel>(value, ignoreCase: true, out _))
+                throw new FormatException($"{key} is '{value}': write one of {string.Join(", ", Enum.GetNames<LogLevel>())}.");
         }
     }
 

@@ -46,12 +46,11 @@ internal sealed class NodeFlags
             command.Add(option);
     }
 
-    // As in the configuration; but a bare 5, which .NET takes for five days, is a mistake.
     private static TimeSpan? ReadPeriod(ArgumentResult result)
     {
-        if (result.Tokens[0].Value is var text && text.Contains(':', StringComparison.Ordinal) && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var span))
+        if (PeriodText.TryParse(result.Tokens[0].Value, out var span))
             return span;
-        result.AddError($"--key-period is '{text}': write hours, minutes and seconds, 12:00:00, with days before them, 7.00:00:00.");
+        result.AddError($"--key-period is '{result.Tokens[0].Value}': {PeriodText.Form}");
         return null;
     }
 

@@ -80,7 +80,7 @@ internal sealed class NodeParts : IAsyncDisposable
             _audit.Note(order);
         Trust = new TrustDriver(memory.Store, memory.Lineage, memory.Orders, memory.OperatorKey, identity.Signer, _desk, _channels, flock, board, clock, loggers);
         _generations = new KeyGenerations(
-            clock.Time, options.KeyPeriod, memory.Keys, book => KeepKeys(options.StateDirectory, book), () => Reeve.Current.Steward == StewardPhase.Ready);
+            clock.Time, options.KeyPeriod, memory.Keys, book => KeepKeys(FlockDirectory(options), book), () => Reeve.Current.Steward == StewardPhase.Ready);
         _banned = new BannedKeys(board, flock, _generations);
         _addressWatch = new AddressWatch(flock.Address, options.Address is { Length: > 0 }, network, clock, new AddressReporter(loggers.CreateLogger(AddressReporter.Category), events));
         _socketWatch = new SocketWatch(Path.GetFullPath(options.Socket), clock.Time, loggers.CreateLogger(BootReporter.Category), events);
@@ -193,7 +193,7 @@ internal sealed class NodeParts : IAsyncDisposable
                 clock.Now(),
                 store.Memory);
             var flock = new FlockDriver(machine, confab, store, clock, loggers);
-            var keys = KeyBookFile.Read(options.StateDirectory, out var keysProblem);
+            var keys = KeyBookFile.Read(FlockDirectory(options), out var keysProblem);
             var memory = new NodeMemory(
                 FileGroupStore.Open(options.StateDirectory, bloc, options.Flock), machine.Sealing.Uuid, machine.RememberedOrders, file.OperatorPublicKey, LocalNames.Open(options.Identities),
                 AuditFile.Open(options.StateDirectory, bloc, options.Flock), keys, keysProblem, HealthJournalFile.Open(options.StateDirectory, bloc, options.Flock));
@@ -276,9 +276,11 @@ internal sealed class NodeParts : IAsyncDisposable
     public async Task WatchOverAsync() =>
         await await Task.WhenAny(Flock.Completion, Heartbeater.Completion, Reeve.Completion, Steward.Completion, Healthminder.Completion, Trust.Completion, _watchingAddress, _watchingSocket);
 
-    private void KeepKeys(string stateDirectory, KeyBook book)
+    private static string FlockDirectory(CruxNodeOptions options) => FlockStore.DirectoryOf(options.StateDirectory, new BlocId(options.Bloc), options.Flock);
+
+    private void KeepKeys(string directory, KeyBook book)
     {
-        KeyBookFile.Write(stateDirectory, book);
+        KeyBookFile.Write(directory, book);
         Events.Publish("service", $"Processes of this node take new keys: generation {book.Highest}.");
     }
 

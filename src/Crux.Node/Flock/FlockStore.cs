@@ -37,7 +37,7 @@ public sealed class FlockStore : IDisposable
     /// <exception cref="NodeStartException">A file is damaged, another process has the directory, or it can't be used; the message says what to do.</exception>
     public static FlockStore Open(string stateDirectory, BlocId bloc, string flock)
     {
-        var directory = Path.Combine(stateDirectory, DirectoryName, bloc.Name, flock);
+        var directory = DirectoryOf(stateDirectory, bloc, flock);
         StateLock? held = null;
         try
         {
@@ -48,23 +48,48 @@ public sealed class FlockStore : IDisposable
             // Left by a write that a power cut ended: its rename never came, so nobody was told that it was there.
             foreach (var leftover in Directory.EnumerateFiles(directory, "*.tmp"))
                 File.Delete(leftover);
-            var memory = new FlockMemory();
-            foreach (var kind in Enum.GetValues<DurableKind>())
-            {
-                if (Read(PathOf(directory, kind), kind) is { } content)
-                    memory.With(kind, content);
-            }
-            return new FlockStore(directory, held, memory);
+            return new FlockStore(directory, held, ReadAll(directory));
         }
         catch (Exception problem)
         {
             held?.Dispose();
             if (problem is not (IOException or UnauthorizedAccessException))
                 throw;
-            throw new NodeStartException(
-                $"What this node keeps of its flock, in {directory}, can't be used: {problem.Message} Make it readable and writable for the user that runs fulcrum.", problem);
+            throw Unusable(directory, problem);
         }
     }
+
+    /// <summary>Reads what is there as a start would. Changes nothing.</summary>
+    /// <exception cref="NodeStartException">A file is damaged, or can't be used; the message says what to do.</exception>
+    public static void Check(string stateDirectory, BlocId bloc, string flock)
+    {
+        var directory = DirectoryOf(stateDirectory, bloc, flock);
+        try
+        {
+            ReadAll(directory);
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            throw Unusable(directory, problem);
+        }
+    }
+
+    /// <summary>Whether a fulcrum runs with this state directory, in whatever flock.</summary>
+    /// <exception cref="UnauthorizedAccessException">That may not be looked at.</exception>
+    public static bool IsInUse(string stateDirectory)
+    {
+        var flocks = Path.Combine(stateDirectory, DirectoryName);
+        foreach (var path in Directory.Exists(flocks) ? Directory.EnumerateFiles(flocks, StateLock.FileName, SearchOption.AllDirectories) : [])
+        {
+            using var held = StateLock.TryTake(path);
+            if (held is null)
+                return true;
+        }
+        return false;
+    }
+
+    /// <summary>Where all that a node keeps of one flock lies.</summary>
+    public static string DirectoryOf(string stateDirectory, BlocId bloc, string flock) => Path.Combine(stateDirectory, DirectoryName, bloc.Name, flock);
 
     /// <summary>Lets another process have the directory.</summary>
     public void Dispose() => _lock.Dispose();
@@ -116,6 +141,20 @@ public sealed class FlockStore : IDisposable
         DurableKind.Boots => "boots",
         _ => throw new ArgumentOutOfRangeException(nameof(kind)),
     });
+
+    private static NodeStartException Unusable(string directory, Exception problem) =>
+        new($"What this node keeps of its flock, in {directory}, can't be used: {problem.Message} Make it readable and writable for the user that runs fulcrum.", problem);
+
+    private static FlockMemory ReadAll(string directory)
+    {
+        var memory = new FlockMemory();
+        foreach (var kind in Enum.GetValues<DurableKind>())
+        {
+            if (Read(PathOf(directory, kind), kind) is { } content)
+                memory.With(kind, content);
+        }
+        return memory;
+    }
 
     private static ReadOnlyMemory<byte>? Read(string path, DurableKind kind)
     {

@@ -35,7 +35,7 @@ internal sealed class AuditFile
     /// <exception cref="NodeStartException">The file can't be used; the message says what to do.</exception>
     public static AuditFile Open(string stateDirectory, BlocId bloc, string flock)
     {
-        var audit = new AuditFile(Path.Combine(stateDirectory, FlockStore.DirectoryName, bloc.Name, flock, "audit"));
+        var audit = new AuditFile(Path.Combine(FlockStore.DirectoryOf(stateDirectory, bloc, flock), "audit"));
         try
         {
             if (File.Exists(audit._path))

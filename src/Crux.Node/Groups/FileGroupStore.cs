@@ -32,7 +32,7 @@ public sealed class FileGroupStore : IGroupStore
     /// <exception cref="NodeStartException">The directory can't be used; the message says what to do.</exception>
     public static FileGroupStore Open(string stateDirectory, BlocId bloc, string flock)
     {
-        var directory = Path.Combine(stateDirectory, FlockStore.DirectoryName, bloc.Name, flock, DirectoryName);
+        var directory = Path.Combine(FlockStore.DirectoryOf(stateDirectory, bloc, flock), DirectoryName);
         try
         {
             Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);

@@ -43,7 +43,7 @@ internal sealed class HealthJournalFile : IHealthJournal
 
     /// <summary>The journal of a flock; nothing is read or made yet.</summary>
     public static HealthJournalFile Open(string stateDirectory, BlocId bloc, string flock) =>
-        new(Path.Combine(stateDirectory, FlockStore.DirectoryName, bloc.Name, flock, "health"));
+        new(Path.Combine(FlockStore.DirectoryOf(stateDirectory, bloc, flock), "health"));
 
     /// <inheritdoc/>
     public IEnumerable<KeptHealth> Read()

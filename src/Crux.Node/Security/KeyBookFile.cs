@@ -6,7 +6,7 @@ using Crux.Services.Reeve;
 
 namespace Crux.Node.Security;
 
-/// <summary>The generations of the processes' keys, in the state directory: lines of text, the last with a CRC-32C of those before; mode 0600.</summary>
+/// <summary>The generations of the processes' keys, in the flock's directory, which one daemon has alone: lines of text, the last with a CRC-32C of those before; mode 0600.</summary>
 /// <remarks>
 /// Nothing in it is secret. One that can't be read counts as none, and the numbers begin with the wall clock's seconds, beyond those
 /// that were ever given: nobody has to be asked.
@@ -23,19 +23,25 @@ internal static class KeyBookFile
     private const string EndWord = "end ";
 
     /// <summary>What was kept, or null where nothing was that can be read.</summary>
-    /// <param name="stateDirectory">Where it is.</param>
+    /// <param name="directory">Where it is.</param>
     /// <param name="problem">What is wrong with a file that is there and can't be read; null where nothing is.</param>
-    /// <exception cref="IOException">The disk refuses.</exception>
-    public static KeyBook? Read(string stateDirectory, out string? problem)
+    public static KeyBook? Read(string directory, out string? problem)
     {
         problem = null;
-        var file = new FileInfo(Path.Combine(stateDirectory, FileName));
+        var file = new FileInfo(Path.Combine(directory, FileName));
         if (!file.Exists)
             return null;
-        var book = file.Length > MaxBytes ? null : Read(File.ReadAllText(file.FullName));
-        if (book is null)
+        try
+        {
+            if (file.Length <= MaxBytes && Read(File.ReadAllText(file.FullName)) is { } book)
+                return book;
             problem = $"{file.FullName} is damaged, and begun anew: the processes of this node take new keys.";
-        return book;
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            problem = $"{file.FullName} can't be read, and is begun anew: the processes of this node take new keys. {refused.Message}";
+        }
+        return null;
     }
 
     private static KeyBook? Read(string text)
@@ -62,13 +68,13 @@ internal static class KeyBookFile
 
     /// <summary>Keeps a book, durably.</summary>
     /// <exception cref="IOException">The disk refuses.</exception>
-    public static void Write(string stateDirectory, KeyBook book)
+    public static void Write(string directory, KeyBook book)
     {
         var text = new StringBuilder(Head).Append('\n').Append(CultureInfo.InvariantCulture, $"{book.TurnedUnixMs}\n");
         Append(TrustParty.Any, book.Others);
         foreach (var (name, generation) in book.Named)
             Append(name, generation);
-        DurableFile.Replace(Path.Combine(stateDirectory, FileName), Encoding.ASCII.GetBytes(text.Append(End(text.ToString())).ToString()));
+        DurableFile.Replace(Path.Combine(directory, FileName), Encoding.ASCII.GetBytes(text.Append(End(text.ToString())).ToString()));
 
         void Append(string name, KeyGeneration generation) => text.Append(CultureInfo.InvariantCulture, $"{name} {generation.Number} {generation.Oldest}\n");
     }

@@ -131,7 +131,7 @@ public sealed class StartTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("service-keys", "is damaged, and begun anew")]
+    [InlineData("flock/tests/mill/service-keys", "is damaged, and begun anew")]
     [InlineData("flock/tests/mill/audit", "The record of the operator's orders: ")]
     public async Task A_damaged_file_that_a_node_can_do_without_is_told_and_stops_nothing(string file, string words)
     {

@@ -40,6 +40,15 @@ public sealed class KeyBookFileTests : IDisposable
     }
 
     [Fact]
+    public void A_file_that_the_disk_does_not_give_counts_as_none()
+    {
+        // Whoever reads there is told of an error of input, root too.
+        File.CreateSymbolicLink(FilePath, "/proc/self/mem");
+        Assert.Null(KeyBookFile.Read(_directory, out var problem));
+        Assert.Contains("can't be read, and is begun anew", problem, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Any_flipped_bit_is_seen()
     {
         KeyBookFile.Write(_directory, new KeyBook(new(7, 6), ImmutableSortedDictionary<string, KeyGeneration>.Empty.Add("web", new(8, 7)), 1_700_000_000_000));
