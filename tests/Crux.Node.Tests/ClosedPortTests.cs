@@ -33,6 +33,8 @@ public sealed class ClosedPortTests
 
         public bool HasAddress(NetAddress own) => true;
 
+        public IReadOnlyList<LocalInterface> ListInterfaces() => [];
+
         public ValueTask<Socket> ConnectAsync(NetAddress own, NetAddress peer, CancellationToken cancellation) =>
             peer == closed ? throw new SocketException((int)SocketError.ConnectionRefused) : KernelNetwork.Instance.ConnectAsync(own, peer, cancellation);
     }

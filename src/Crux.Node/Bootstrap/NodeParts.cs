@@ -82,7 +82,7 @@ internal sealed class NodeParts : IAsyncDisposable
         _generations = new KeyGenerations(
             clock.Time, options.KeyPeriod, memory.Keys, book => KeepKeys(FlockDirectory(options), book), () => Reeve.Current.Steward == StewardPhase.Ready);
         _banned = new BannedKeys(board, flock, _generations);
-        _addressWatch = new AddressWatch(flock.Address, options.Address is { Length: > 0 }, network, clock, new AddressReporter(loggers.CreateLogger(AddressReporter.Category), events));
+        _addressWatch = new AddressWatch(flock.Address, options, () => flock.Current, network, clock, new AddressReporter(loggers.CreateLogger(AddressReporter.Category), events));
         _socketWatch = new SocketWatch(Path.GetFullPath(options.Socket), clock.Time, loggers.CreateLogger(BootReporter.Category), events);
         Local = new LocalHost(
             options.Socket,

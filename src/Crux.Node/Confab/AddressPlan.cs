@@ -43,6 +43,23 @@ public sealed record AddressPlan(NetAddress Address, IReadOnlyList<AddressRange>
         return new(own, neighbourhood, Beyond(neighbourhood, own, contacts));
     }
 
+    /// <summary>The address that a start would take now in the place of <paramref name="own"/>; null where it is the same, a tunnel's, or the start would fail.</summary>
+    internal static NetAddress? FindBetter(NetAddress own, IEnumerable<string> ranges, IEnumerable<string> contacts, IReadOnlyList<LocalInterface> interfaces)
+    {
+        // A card whose cable is out is not listed: what is left then is no better.
+        if (!interfaces.Any(candidate => candidate.Address == own.WithPort(0)))
+            return null;
+        try
+        {
+            var planned = Make(null, own.Port, ranges, contacts, interfaces).Address;
+            return planned == own || TheOnly(interfaces).IsInner ? null : planned;
+        }
+        catch (ConfabException)
+        {
+            return null;
+        }
+    }
+
     // DHCPv6 hands out single addresses, and says nothing of the link's prefix.
     private static AddressRange Around(LocalInterface local)
     {

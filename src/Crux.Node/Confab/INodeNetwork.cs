@@ -12,6 +12,9 @@ internal interface INodeNetwork
     /// <summary>Whether <paramref name="own"/>, which the node's datagrams come from, is still an address of its machine.</summary>
     bool HasAddress(NetAddress own);
 
+    /// <summary>The addresses among which a start would choose now; none where that can't be told.</summary>
+    IReadOnlyList<LocalInterface> ListInterfaces();
+
     /// <summary>A connection from <paramref name="own"/>, which is the way that the flock knows this node, to another node.</summary>
     ValueTask<Socket> ConnectAsync(NetAddress own, NetAddress peer, CancellationToken cancellation);
 }

@@ -1,3 +1,4 @@
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 
 namespace Crux.Node.Confab;
@@ -14,6 +15,19 @@ internal sealed class KernelNetwork : INodeNetwork
     public IConfab Open(AddressPlan plan) => UdpConfab.Open(plan.Address, plan.Neighbourhood);
 
     public bool HasAddress(NetAddress own) => MachineAddresses.Include(own, MachineAddresses.List);
+
+    public IReadOnlyList<LocalInterface> ListInterfaces()
+    {
+        try
+        {
+            return LocalInterface.ListUp();
+        }
+        catch (Exception problem) when (problem is NetworkInformationException or IOException or UnauthorizedAccessException)
+        {
+            // A bridge has gone while it was looked at, or there is no descriptor to look with.
+            return [];
+        }
+    }
 
     public async ValueTask<Socket> ConnectAsync(NetAddress own, NetAddress peer, CancellationToken cancellation)
     {

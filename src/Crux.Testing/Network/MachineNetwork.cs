@@ -10,5 +10,7 @@ internal sealed class MachineNetwork(TestNetwork network, Machine machine) : INo
 
     public bool HasAddress(NetAddress own) => true;
 
+    public IReadOnlyList<LocalInterface> ListInterfaces() => [];
+
     public ValueTask<Socket> ConnectAsync(NetAddress own, NetAddress peer, CancellationToken cancellation) => network.ConnectAsync(machine, peer, cancellation);
 }

@@ -7,6 +7,8 @@ namespace Crux.Node.Tests.Confab;
 
 public sealed class AddressWatchTests : IAsyncDisposable
 {
+    private static readonly LocalInterface Storage = new("eth1", NetAddress.V4(0xC0A8_0905, 0), 24, false), WayOut = new("eth0", NetAddress.V4(0x0A00_0005, 0), 24, false) { IsWayOut = true };
+
     private readonly LoopbackFlock _flock = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -23,6 +25,42 @@ public sealed class AddressWatchTests : IAsyncDisposable
         Assert.Contains($"Error 1600 {lost.Message}", logs.Lines);
     }
 
+    /// <summary>It was started again while its lease was gone, took the card of the storage network, and was alone there for good.</summary>
+    [Theory]
+    [InlineData(1, LeaderGrade.Fenced)]
+    [InlineData(3, LeaderGrade.Provisional)]
+    public async Task A_node_that_has_found_no_flock_at_a_stopgap_ends_when_the_right_address_is_back(int members, LeaderGrade grade)
+    {
+        var watching = Watch(new MovedMachine { KeepsAddress = true, Interfaces = [Storage, WayOut] }, new(), members, grade, Cancel);
+        var told = await Assert.ThrowsAsync<ConfabException>(() => watching.WaitAsync(Eventually.Patience, Cancel));
+        Assert.Contains("at 192.168.9.5, and the machine has got 10.0.0.5", told.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("it is in a flock")]
+    [InlineData("the address was given")]
+    [InlineData("the other is a tunnel")]
+    [InlineData("a start could not choose")]
+    [InlineData("there is no other")]
+    [InlineData("its own cable is out")]
+    public async Task A_node_stays_at_its_address_where(string why)
+    {
+        LocalInterface[] interfaces = why switch
+        {
+            "the other is a tunnel" => [Storage, WayOut with { IsInner = true }],
+            "a start could not choose" => [Storage, WayOut with { IsWayOut = false }],
+            "there is no other" => [Storage],
+            "its own cable is out" => [WayOut],
+            _ => [Storage, WayOut],
+        };
+        var machine = new MovedMachine { KeepsAddress = true, Interfaces = interfaces };
+        using var stop = new CancellationTokenSource();
+        var watching = Watch(machine, new() { Address = why == "the address was given" ? "192.168.9.5" : null }, why == "it is in a flock" ? 3 : 1, LeaderGrade.Fenced, stop.Token);
+        await Eventually.True(() => watching.IsCompleted || machine.Looks > 2 * AddressLoss.Patience / AddressLoss.Period, "twice its patience");
+        await stop.CancelAsync();
+        await watching;
+    }
+
     [Fact]
     public async Task Operators_who_watch_are_told()
     {
@@ -35,4 +73,8 @@ public sealed class AddressWatchTests : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _flock.DisposeAsync();
+
+    private static Task Watch(MovedMachine machine, CruxNodeOptions options, int members, LeaderGrade grade, CancellationToken stopping) => new AddressWatch(
+        Storage.Address.WithPort(23123), options, () => new GroupSnapshot { Group = "mill", Self = default, Members = [], Size = members, Grade = grade }, machine,
+        new MonotonicClock(new HastyTime()), new AddressReporter(NullLogger.Instance, new OperatorEvents(TimeProvider.System))).RunAsync(stopping);
 }
