@@ -105,7 +105,7 @@ public sealed class CruxNode : IAsyncDisposable
         }
         catch
         {
-            await AbortAsync();
+            await EndAsync(parts => parts.WithdrawAsync());
             throw;
         }
     }

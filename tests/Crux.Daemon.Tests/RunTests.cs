@@ -36,6 +36,7 @@ public sealed class RunTests : IDisposable
         Assert.Equal(0, await fulcrum.Exit());
         Assert.DoesNotContain("xception", fulcrum.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("fail: ", fulcrum.Output, StringComparison.Ordinal);
+        await fulcrum.Says("said goodbye");
     }
 
     [Theory]
@@ -113,6 +114,16 @@ public sealed class RunTests : IDisposable
         await Hears(systemd, "WATCHDOG=1");
         fulcrum.Signal("TERM");
         await Hears(systemd, "STOPPING=1");
+        Assert.Equal(0, await fulcrum.Exit());
+    }
+
+    /// <summary>The exception of one ping ended the process, without a goodbye.</summary>
+    [Fact]
+    public async Task A_ping_that_systemd_does_not_take_ends_nothing()
+    {
+        await using var fulcrum = FulcrumProcess.Start(_files.Directory, _files.Flags("run", 1), ("NOTIFY_SOCKET", Path.Combine(_files.Directory, "gone")), ("WATCHDOG_USEC", "3000000"));
+        await fulcrum.Says("systemd could not be told WATCHDOG=1");
+        fulcrum.Signal("TERM");
         Assert.Equal(0, await fulcrum.Exit());
     }
 

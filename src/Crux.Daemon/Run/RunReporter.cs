@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Crux.Node;
 using Microsoft.Extensions.Hosting.Systemd;
 using Microsoft.Extensions.Logging;
@@ -34,8 +35,16 @@ internal sealed partial class RunReporter(ILogger logger, ISystemdNotifier syste
 
     private void Tell(ServiceState state)
     {
-        if (systemd.IsEnabled)
-            systemd.Notify(state);
+        try
+        {
+            if (systemd.IsEnabled)
+                systemd.Notify(state);
+        }
+        catch (SocketException refused)
+        {
+            // The watchdog's pings come from a timer, where this would end the process. Whether too many were missed is for systemd to say.
+            LogUntold(state, refused.Message);
+        }
     }
 
     [LoggerMessage(EventId = 5101, Level = LogLevel.Information, Message = "Node {Node} serves on {Address} and {Socket}.")]
@@ -52,4 +61,7 @@ internal sealed partial class RunReporter(ILogger logger, ISystemdNotifier syste
 
     [LoggerMessage(EventId = 5105, Level = LogLevel.Warning, Message = "Nobody reads these settings; are they typing errors? {Keys}")]
     private partial void LogUnknownKeys(string keys);
+
+    [LoggerMessage(EventId = 5106, Level = LogLevel.Warning, Message = "systemd could not be told {State}: {Why}")]
+    private partial void LogUntold(ServiceState state, string why);
 }

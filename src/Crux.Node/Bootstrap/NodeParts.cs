@@ -40,8 +40,7 @@ internal sealed class NodeParts : IAsyncDisposable
     private readonly SocketWatch _socketWatch;
     private bool _servicesStopped;
     private Task _following = Task.CompletedTask;
-    private Task _telling = Task.CompletedTask;
-    private Task _recording = Task.CompletedTask;
+    private Task _heeding = Task.CompletedTask;
     private Task _watchingAddress = Task.CompletedTask;
     private Task _watchingSocket = Task.CompletedTask;
 
@@ -224,8 +223,13 @@ internal sealed class NodeParts : IAsyncDisposable
     public async Task StartFlockAsync(CancellationToken cancellationToken)
     {
         Trust.Start();
-        _telling = TellAlarmsAsync(Flock.WatchEventsAsync(_stopping.Token));
-        _recording = Task.WhenAll(RecordAsync(Flock.WatchEventsAsync(_stopping.Token)), _banned.RunAsync(_stopping.Token));
+        // Each with a queue of its own: an order is raised once, and a thousand members that come at once must not push it out.
+        _heeding = Task.WhenAll(
+            HeedAsync(news => news is OrderTaken or FlockSealed, ObeyAsync),
+            // Beside what is done about an order, never before it: a revocation must not wait for a slow disk.
+            HeedAsync(news => news is OrderTaken, RecordAsync),
+            HeedAsync(IsAlarm, AlarmAsync),
+            _banned.RunAsync(_stopping.Token));
         _following = FollowViewAsync();
         _watchingAddress = _addressWatch.RunAsync(_stopping.Token);
         _watchingSocket = _socketWatch.RunAsync(_closing.Token);
@@ -246,6 +250,13 @@ internal sealed class NodeParts : IAsyncDisposable
         await Peers.StopAsync(cancellationToken);
     }
 
+    /// <summary>Gives a start up. Nothing is there to drain; but the flock starts first, and may have taken this node in.</summary>
+    public async Task WithdrawAsync()
+    {
+        await Flock.StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await AbortAsync();
+    }
+
     /// <summary>Closes every socket with no goodbye.</summary>
     public async Task AbortAsync()
     {
@@ -261,7 +272,7 @@ internal sealed class NodeParts : IAsyncDisposable
         await Task.WhenAll(_stopping.CancelAsync(), _closing.CancelAsync());
         await Flock.DisposeAsync();
         await StopServicesAsync();
-        await Task.WhenAll(_following, _telling, _recording);
+        await Task.WhenAll(_following, _heeding);
         // Whoever watches over the node has heard of a lost address or socket.
         await Task.WhenAll(_watchingAddress, _watchingSocket).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _channels.Dispose();
@@ -326,16 +337,12 @@ internal sealed class NodeParts : IAsyncDisposable
         }
     }
 
-    // Beside what is done about an order, never before it: a revocation must not wait for a slow disk.
-    private async Task RecordAsync(IAsyncEnumerable<FlockEvent> news)
+    private async Task HeedAsync(Func<FlockEvent, bool> wanted, Func<FlockEvent, Task> heed)
     {
         try
         {
-            await foreach (var one in news)
-            {
-                if (one is OrderTaken taken)
-                    _audit.Note(taken.Order);
-            }
+            await foreach (var news in Flock.WatchEventsAsync(wanted, _stopping.Token))
+                await heed(news);
         }
         catch (OperationCanceledException)
         {
@@ -343,30 +350,33 @@ internal sealed class NodeParts : IAsyncDisposable
         }
     }
 
-    private async Task TellAlarmsAsync(IAsyncEnumerable<FlockEvent> news)
+    private async Task ObeyAsync(FlockEvent news)
     {
-        try
+        if (news is OrderTaken taken)
         {
-            await foreach (var one in news)
-            {
-                _desk.Note(one);
-                if (one is OrderTaken taken)
-                {
-                    Learn(taken.Order);
-                    await Trust.LearnAsync(taken.Order, _stopping.Token);
-                }
-                if (one is FlockSealed birth)
-                {
-                    await RelearnOperatorsAsync();
-                    await Trust.EnterAsync(birth.Uuid, _stopping.Token);
-                }
-                if (one is NameTaken or AttributesHeldBack or CloneSeen or PutAside or PartitionSeen or SelfStalled or SelfLagging or SelfEvicted or SteppedDown or ForeignFlock or FlockSealed)
-                    Events.Publish("alarm", one.Text);
-            }
+            Learn(taken.Order);
+            await Trust.LearnAsync(taken.Order, _stopping.Token);
         }
-        catch (OperationCanceledException)
+        if (news is FlockSealed birth)
         {
-            // The node stops.
+            await RelearnOperatorsAsync();
+            await Trust.EnterAsync(birth.Uuid, _stopping.Token);
         }
+    }
+
+    private Task RecordAsync(FlockEvent news)
+    {
+        _audit.Note(((OrderTaken)news).Order);
+        return Task.CompletedTask;
+    }
+
+    private static bool IsAlarm(FlockEvent news) =>
+        news is NameTaken or AttributesHeldBack or CloneSeen or PutAside or PartitionSeen or SelfStalled or SelfLagging or SelfEvicted or SteppedDown or ForeignFlock or FlockSealed;
+
+    private Task AlarmAsync(FlockEvent news)
+    {
+        _desk.Note(news);
+        Events.Publish("alarm", news.Text);
+        return Task.CompletedTask;
     }
 }

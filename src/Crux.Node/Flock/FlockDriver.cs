@@ -118,7 +118,10 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
     /// The events from this call on, each with its sentence for people; a reader who falls 1,024 behind loses the oldest. Ends when
     /// the node stops.
     /// </summary>
-    public IAsyncEnumerable<FlockEvent> WatchEventsAsync(CancellationToken cancellationToken) => _news.ListenAsync(cancellationToken);
+    public IAsyncEnumerable<FlockEvent> WatchEventsAsync(CancellationToken cancellationToken) => WatchEventsAsync(static _ => true, cancellationToken);
+
+    /// <summary>The same of those that are <paramref name="wanted"/>, which is asked on the loop's thread: no others take their room.</summary>
+    public IAsyncEnumerable<FlockEvent> WatchEventsAsync(Func<FlockEvent, bool> wanted, CancellationToken cancellationToken) => _news.ListenAsync(wanted, cancellationToken);
 
     /// <summary>
     /// Lets the loop put a question to the machine, or an order: between two datagrams, on the machine's own thread. What it puts into

@@ -12,15 +12,18 @@ internal sealed class FlockNews
     public const int MaxWaiting = 1024;
 
     private readonly Lock _gate = new();
-    private readonly List<Channel<FlockEvent>> _listeners = [];
+    private readonly Dictionary<Channel<FlockEvent>, Func<FlockEvent, bool>> _listeners = [];
     private bool _ended;
 
     public void Tell(FlockEvent news)
     {
         lock (_gate)
         {
-            foreach (var listener in _listeners)
-                listener.Writer.TryWrite(news);
+            foreach (var (listener, wanted) in _listeners)
+            {
+                if (wanted(news))
+                    listener.Writer.TryWrite(news);
+            }
         }
     }
 
@@ -29,20 +32,20 @@ internal sealed class FlockNews
         lock (_gate)
         {
             _ended = true;
-            foreach (var listener in _listeners)
+            foreach (var listener in _listeners.Keys)
                 listener.Writer.TryComplete();
         }
     }
 
-    /// <summary>Everything told from this call on.</summary>
-    public IAsyncEnumerable<FlockEvent> ListenAsync(CancellationToken cancellationToken)
+    /// <summary>What is told from this call on, and <paramref name="wanted"/>.</summary>
+    public IAsyncEnumerable<FlockEvent> ListenAsync(Func<FlockEvent, bool> wanted, CancellationToken cancellationToken)
     {
         var listener = Channel.CreateBounded<FlockEvent>(
             new BoundedChannelOptions(MaxWaiting) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
         // Joined here and not at the first read: what happens in between belongs to the listener too.
         lock (_gate)
         {
-            _listeners.Add(listener);
+            _listeners.Add(listener, wanted);
             if (_ended)
                 listener.Writer.TryComplete();
         }

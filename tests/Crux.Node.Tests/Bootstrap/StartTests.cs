@@ -149,7 +149,9 @@ public sealed class StartTests : IAsyncDisposable
     {
         using var cancelled = new CancellationTokenSource();
         await cancelled.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _flock.Node(1).StartAsync(cancelled.Token));
+        using var logs = new CollectedLogs();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _flock.Node(_flock.Options(1), logs).StartAsync(cancelled.Token));
+        Assert.Contains(logs.Lines, line => line.Contains("said goodbye", StringComparison.Ordinal));
         await _flock.Node(1).StartAsync(Cancel);
     }
 
