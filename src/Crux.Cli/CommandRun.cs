@@ -167,9 +167,16 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
     // An order that the flock may not have heard of is no success, whatever the command said of it.
     private async Task<int> AskOpenAsync(NodeConnection node, Func<NodeConnection, CancellationToken, Task<int>> command, CancellationToken cancellationToken)
     {
-        var code = await command(node, cancellationToken);
-        Warn(node.Unheard);
-        return code == ExitCode.Ok && node.Unheard.Length > 0 ? ExitCode.No : code;
+        try
+        {
+            var code = await command(node, cancellationToken);
+            Warn(node.Unheard);
+            return code == ExitCode.Ok && node.Unheard.Length > 0 ? ExitCode.No : code;
+        }
+        catch (RpcException lost) when (node.Taken is { } order && !OperatorOrders.IsRefusal(lost.StatusCode))
+        {
+            throw new Failure(ExitCode.Timeout, $"Order {order} is taken, and is not undone; then the node answered no more, so the command did not come to its end. See 'crux audit' on any member.");
+        }
     }
 
     private async Task LearnAsync(KnownNodes known, NodeConnection node, CancellationToken cancellationToken)

@@ -49,6 +49,27 @@ internal sealed class KnownNodes
         }
     }
 
+    /// <summary>Takes nodes off a key's list that its operator has just shut out: whoever has one of them could answer in the place of another, and would be believed.</summary>
+    /// <returns>What kept them on it, and what to do; empty where nothing did.</returns>
+    public static string Forget(string keyPath, IReadOnlyList<NodeId> shutOut)
+    {
+        try
+        {
+            var known = Of(keyPath);
+            if (!shutOut.Any(known.Contains))
+                return "";
+            var learntAt = File.GetLastWriteTimeUtc(known._path);
+            known.Learn([], isWhole: false, shutOut);
+            // Of the others it is as old as it was.
+            File.SetLastWriteTimeUtc(known._path, learntAt);
+            return "";
+        }
+        catch (Failure unkept)
+        {
+            return $"{unkept.Message} Take their lines out of it: over --host they are still believed.";
+        }
+    }
+
     public bool Contains(NodeId id) => _names.ContainsKey(id);
 
     /// <summary>

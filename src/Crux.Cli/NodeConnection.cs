@@ -71,7 +71,10 @@ internal sealed class NodeConnection : IDisposable
     /// <summary>When the command's time is over.</summary>
     public DateTime Deadline { get; }
 
-    /// <summary>Why the flock may not hear of the last order that was given here; empty where nothing is known to be in the way.</summary>
+    /// <summary>The number of the last order that the node took; null where there is none.</summary>
+    public ulong? Taken { get; set; }
+
+    /// <summary>Why the flock may not hear of that order; empty where nothing is known to be in the way.</summary>
     public string Unheard { get; set; } = "";
 
     /// <summary>Who has that order, as the end of a sentence.</summary>

@@ -1,5 +1,6 @@
 using Crux.Cli.Text;
 using Crux.Machines.Flock.Authority;
+using Crux.Machines.Flock.Events;
 using Crux.Protos;
 using Google.Protobuf;
 
@@ -29,7 +30,8 @@ internal static class NodeNames
                 return NamedAfter(id, known) is { } other
                     ? throw new Failure(ExitCode.Refused, $"'{word}' is the id of one node and the name of another: give that one by its own id, {Words.Hex(other)}, and the first by its name or address.")
                     : id;
-            var fitting = known.Where(it => it.Name == word || IsAt(it.Address, word)).Select(it => it.NodeId).Distinct().ToList();
+            // Which of two members keeps their name is chance.
+            var fitting = known.Where(it => it.Name == word || it.Name == NameTaken.Suffixed(word, NodeId.Read(it.NodeId.Span)) || IsAt(it.Address, word)).Select(it => it.NodeId).Distinct().ToList();
             return fitting switch
             {
                 [var one] => NodeId.Read(one.Span),

@@ -47,7 +47,7 @@ internal static class OperatorOrders
             throw;
         }
         RefuseUnwritten(reply.Unwritten);
-        node.Unheard = reply.Unheard;
+        (node.Taken, node.Unheard) = (order.Sequence, reply.Unheard);
         return order;
     }
 
@@ -69,7 +69,8 @@ internal static class OperatorOrders
         }
     }
 
-    private static bool IsRefusal(StatusCode code) => code is StatusCode.FailedPrecondition or StatusCode.InvalidArgument or StatusCode.PermissionDenied
+    /// <summary>Whether the node said no; else it said nothing.</summary>
+    public static bool IsRefusal(StatusCode code) => code is StatusCode.FailedPrecondition or StatusCode.InvalidArgument or StatusCode.PermissionDenied
         or StatusCode.ResourceExhausted or StatusCode.Unimplemented;
 
     /// <summary>An order that only memory holds is no success.</summary>

@@ -48,7 +48,7 @@ internal sealed class RuleSheet
         var request = new PlaceRulesRequest { Order = ByteString.CopyFrom(order.Raw.Span), Rules = ByteString.CopyFrom(after.Bytes.Span) };
         var reply = await OperatorOrders.SendAsync(order, node.Rules.PlaceRulesAsync(request, node.Within(cancellationToken)), cancellationToken);
         OperatorOrders.RefuseUnwritten(reply.Unwritten);
-        node.Unheard = reply.Unheard;
+        (node.Taken, node.Unheard) = (order.Sequence, reply.Unheard);
         return (order, after);
     }
 }

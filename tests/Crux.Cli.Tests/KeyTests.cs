@@ -1,5 +1,6 @@
 using Crux.Machines.Flock;
 using Crux.Machines.Flock.Authority;
+using Crux.Machines.Flock.Events;
 using Crux.Machines.Flock.Keys;
 using Crux.Node.Security;
 
@@ -211,7 +212,7 @@ public sealed class KeyTests
     }
 
     [Fact]
-    public async Task Nodes_that_were_shut_out_are_listed_and_let_in_again_by_the_name_that_they_had()
+    public async Task Nodes_that_were_shut_out_are_listed_by_the_name_that_they_had_and_a_revoked_one_is_let_in_again_by_its_id_alone()
     {
         await using var node = await StaticNode.StartAsync(it => it.Keys.Now = it.Keys.Now with { ShutOut = [new(StaticNode.Id(2), 1795, true), new(StaticNode.Id(99), 1790, false)] });
         // It was in view until it was revoked.
@@ -221,9 +222,32 @@ public sealed class KeyTests
         var list = (await node.RunAsync("node", "list")).Out;
         Assert.Matches($@"node2 +10\.0\.0\.2:23123 +revoked by order 1795 +{StaticNode.Id(2)}", list);
         Assert.Matches($@"- +- +denied by order 1790 +{StaticNode.Id(99)}", list);
-        Assert.Equal(ExitCode.Ok, (await node.RunAsync("node", "approve", "node2", "--operator-key", node.WriteKey())).Code);
+        var byName = await node.RunAsync("node", "approve", "node2", "--operator-key", node.WriteKey());
+        Assert.Equal(ExitCode.Refused, byName.Code);
+        Assert.Contains($"give its id: {StaticNode.Id(2)}", byName.Error, StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Ok, (await node.RunAsync("node", "approve", StaticNode.Id(2).ToString(), "--operator-key", node.KeyPath)).Code);
         Assert.Equal([StaticNode.Id(2)], OrderNodes.Read(Assert.Single(node.Desk.Orders).Payload.Span));
         Assert.Contains("was node2, which the operator has revoked by order 1795", (await node.RunAsync("doctor", "10.0.0.2")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Whoever_denies_a_member_is_told_that_it_keeps_its_keys()
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Keys.Now = it.Keys.Now with { Pending = [Waiting] });
+        Assert.DoesNotContain("revoke", (await node.RunAsync("node", "deny", "node77", "--operator-key", node.WriteKey())).Out, StringComparison.Ordinal);
+        Assert.Contains($"'crux node revoke {StaticNode.Id(2)}'", (await node.RunAsync("node", "deny", "node2", "--operator-key", node.KeyPath)).Out, StringComparison.Ordinal);
+    }
+
+    /// <summary>The lower id keeps the name, and was revoked without a word of the other.</summary>
+    [Fact]
+    public async Task A_name_that_two_members_say_means_neither()
+    {
+        var twin = StaticNode.Member(10, "") with { Name = NameTaken.Suffixed("node2", StaticNode.Id(10)) };
+        await using var node = await StaticNode.StartAsync(it => it.View.Start(view => view with { Members = [.. view.Members[..2], twin] }));
+        var run = await node.RunAsync("node", "revoke", "node2", "--operator-key", node.WriteKey());
+        Assert.Contains($"{StaticNode.Id(2)} or {twin.Id}", run.Error, StringComparison.Ordinal);
+        Assert.Empty(node.Desk.Orders);
+        Assert.Equal(ExitCode.Ok, (await node.RunAsync("node", "revoke", twin.Name, "--operator-key", node.KeyPath)).Code);
     }
 
     [Fact]

@@ -18,6 +18,19 @@ public sealed class KnownNodesTests : IDisposable
         AssertKnown(1, 2, 6);
     }
 
+    /// <summary>It stayed for an hour, and its thief could be the one to be asked for the next list.</summary>
+    [Theory, InlineData("revoke"), InlineData("deny")]
+    public async Task Whom_an_operator_shuts_out_is_off_its_list_at_once(string word)
+    {
+        await using var node = await StaticNode.StartAsync();
+        node.Desk.Key.Write(_folder.At("prod.operator"));
+        Learn([1, 2, 10], isWhole: true, []);
+        File.SetLastWriteTimeUtc(Open().Path, DateTime.UnixEpoch);
+        Assert.Equal(ExitCode.Ok, (await node.RunAsync("node", word, "node2", "--operator-key", _folder.At("prod.operator"))).Code);
+        AssertKnown(1, 10);
+        Assert.True(Open().IsOld);
+    }
+
     public void Dispose() => _folder.Dispose();
 
     private void Learn(int[] members, bool isWhole, int[] shutOut) =>

@@ -36,7 +36,7 @@ public sealed class OrderTests
     public async Task Who_has_revoked_every_node_can_undo_it_on_one_of_them()
     {
         await using var node = await StaticNode.StartAsync(it => it.Keys.Now = Revoked);
-        var run = await node.RunAsync("node", "approve", "node1", "--operator-key", node.WriteKey());
+        var run = await node.RunAsync("node", "approve", StaticNode.Id(1).ToString(), "--operator-key", node.WriteKey());
         Assert.Single(node.Desk.Orders);
         Assert.Equal(ExitCode.No, run.Code);
         Assert.Contains("if any is left, give the command there too", run.Out, StringComparison.Ordinal);
@@ -116,13 +116,31 @@ public sealed class OrderTests
         }
     }
 
-    [Fact]
-    public async Task Ctrl_C_while_new_keys_are_on_their_way_says_that_they_come_all_the_same()
+    /// <summary>It was said that nobody speaks as a node there, and no word of the order.</summary>
+    [Theory]
+    [InlineData(0, "is not undone")]
+    [InlineData(4, "For newer keys, give the command again")]
+    public async Task An_order_that_was_taken_before_the_node_died_is_said_to_be_taken(uint next, string lesson)
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Keys.Now = it.Keys.Now with { Next = next });
+        node.Desk.OnOrder = () => node.Keys.OnRead = () => throw new RpcException(new Status(StatusCode.Unavailable, "The node died."));
+        var run = await node.RunAsync("key", "rotate", "--operator-key", node.WriteKey());
+        Assert.Equal(ExitCode.Timeout, run.Code);
+        Assert.Contains($"Order {Assert.Single(node.Desk.Orders).Sequence} is taken", run.Error, StringComparison.Ordinal);
+        Assert.Contains(lesson, run.Error, StringComparison.Ordinal);
+    }
+
+    /// <summary>New keys were promised where only the command that had just ended would have ordered them.</summary>
+    [Theory]
+    [InlineData(0, "The new keys come all the same")]
+    [InlineData(4, "Generation 4 was made before this order")]
+    public async Task Ctrl_C_while_keys_are_on_their_way_says_whether_new_ones_come_all_the_same(uint next, string lesson)
     {
         using var stop = new CancellationTokenSource();
         await using var node = await StaticNode.StartAsync(it => it.Desk.OnOrder = () => it.Keys.OnRead = stop.Cancel);
+        node.Keys.Now = node.Keys.Now with { Next = next };
         var run = await Transcript.OfAsync(["--socket", node.Socket, "key", "rotate", "--operator-key", node.WriteKey()], new Dictionary<string, string>(), stop: stop.Token);
         Assert.Equal(ExitCode.Interrupted, run.Code);
-        Assert.Contains($"Order {Assert.Single(node.Desk.Orders).Sequence} is taken, and the new keys come all the same", run.Error, StringComparison.Ordinal);
+        Assert.Contains($"Order {Assert.Single(node.Desk.Orders).Sequence} is taken. {lesson}", run.Error, StringComparison.Ordinal);
     }
 }

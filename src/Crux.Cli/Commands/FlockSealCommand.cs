@@ -15,7 +15,7 @@ internal static class FlockSealCommand
     {
         var key = options.OperatorKey;
         var expect = new Option<uint?>("--expect") { Description = "Seal as soon as so many nodes are seen, and not before", HelpName = "N" };
-        var solo = new Option<bool>("--solo") { Description = "Seal this node alone; refused while it sees another" };
+        var solo = new Option<bool>("--solo") { Description = "Seal this node alone; not while it sees another" };
         var command = new TaughtCommand("seal", "Seals the flock: its leader writes a birth record, every node puts it on disk, and it never mixes with another sealed flock.")
         {
             Examples =
@@ -73,7 +73,7 @@ internal static class FlockSealCommand
         run.Answer(() => FlockJson.Of(sealing), screen => FlockShowCommand.Write(sealing, screen));
         if (!sealing.Uuid.IsEmpty)
             return ExitCode.Ok;
-        run.Warn($"The order is given and stands for ten minutes: {(sealing.WaitsFor.Length > 0 ? sealing.WaitsFor : "the leader has not written the birth record yet")}. Follow it with 'crux flock show'.");
+        run.Warn($"The order is given and stands for ten minutes, unless the leader is restarted: {(sealing.WaitsFor.Length > 0 ? sealing.WaitsFor : "the leader has not written the birth record yet")}. Follow it with 'crux flock show'.");
         return ExitCode.No;
     }
 }

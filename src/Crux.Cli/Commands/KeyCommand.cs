@@ -3,6 +3,7 @@ using Crux.Cli.Json;
 using Crux.Cli.Text;
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
+using Grpc.Core;
 
 namespace Crux.Cli.Commands;
 
@@ -64,22 +65,21 @@ internal static class KeyCommand
     {
         var ids = await NodeNames.FindAsync(node, excluded, cancellationToken);
         var before = await node.Operator.GetKeysAsync(new GetKeysRequest(), node.Within(cancellationToken));
-        var keys = await OrderAndFollowAsync(run, node, keyPath, ids, before.Generation, cancellationToken);
         // A generation that is on its way answers the order, however old it is: who stole a member's keys in the meantime has it too.
-        if (before.Next > 0 && keys.Generation == before.Next)
-        {
-            if (!run.IsJson)
-                run.Terminal.Out.WriteLine($"Generation {before.Next} is in use. It was made before this order, so one more is ordered.");
-            keys = await OrderAndFollowAsync(run, node, keyPath, ids, before.Next, cancellationToken);
-        }
+        var tooOld = before.Next > 0 ? $"Generation {before.Next} was made before this order. For newer keys, give the command again." : null;
+        if (tooOld is not null && !run.IsJson)
+            run.Terminal.Out.WriteLine($"Generation {before.Next} is on its way already. Newer keys are ordered when it is in use, if this command still runs then.");
+        var keys = await OrderAndFollowAsync(run, node, keyPath, ids, before.Generation, tooOld, cancellationToken);
+        if (tooOld is not null && keys.Generation == before.Next)
+            keys = await OrderAndFollowAsync(run, node, keyPath, ids, before.Next, null, cancellationToken);
         Answer(run, keys);
-        if (before.Next > 0 && keys.Next == before.Next)
-            run.Warn($"Generation {before.Next} was made before this order. For newer keys, give the command again.");
+        if (tooOld is not null && keys.Next == before.Next)
+            run.Warn(tooOld);
         return Rotation.Tell(run, keys, keys.Generation > Math.Max(before.Generation, before.Next));
     }
 
     private static async Task<GetKeysReply> OrderAndFollowAsync(
-        CommandRun run, NodeConnection node, string keyPath, IReadOnlyList<NodeId> excluded, uint inUse, CancellationToken cancellationToken)
+        CommandRun run, NodeConnection node, string keyPath, IReadOnlyList<NodeId> excluded, uint inUse, string? tooOld, CancellationToken cancellationToken)
     {
         var order = await OperatorOrders.GiveAsync(node, keyPath, OrderKind.RotateKeys, OrderNodes.Write(excluded), cancellationToken);
         try
@@ -88,7 +88,11 @@ internal static class KeyCommand
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
-            throw new Failure(ExitCode.Interrupted, $"Order {order.Sequence} is taken, and the new keys come all the same. Follow them with 'crux key show'.");
+            throw new Failure(ExitCode.Interrupted, $"Order {order.Sequence} is taken. {tooOld ?? "The new keys come all the same: follow them with 'crux key show'."}");
+        }
+        catch (RpcException) when (tooOld is not null)
+        {
+            throw new Failure(ExitCode.Timeout, $"Order {order.Sequence} is taken; then the node answered no more. {tooOld}");
         }
     }
 

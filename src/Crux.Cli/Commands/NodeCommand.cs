@@ -60,13 +60,32 @@ internal static class NodeCommand
     {
         var ids = await NodeNames.FindAsync(node, nodes, cancellationToken);
         var keys = await node.Operator.GetKeysAsync(new GetKeysRequest(), node.Within(cancellationToken));
+        if (kind == OrderKind.Approve)
+            RefuseRevokedNames(nodes.Zip(ids), keys);
         var order = await OperatorOrders.GiveAsync(node, keyPath, kind, OrderNodes.Write(ids), cancellationToken);
         run.Answer(
             () => new OrderJson(name, order.Sequence, [.. ids.Select(id => id.ToString())]),
             terminal => terminal.Out.WriteLine($"Order {order.Sequence}, {name} {string.Join(", ", nodes)}, is given; {node.Spread}."));
+        if (kind == OrderKind.Deny)
+            run.Warn(KnownNodes.Forget(keyPath, ids));
         if (kind == OrderKind.Deny && keys.Generation == 0)
             run.Warn("This flock has no keys of its own yet: until it has, who holds the flock file reads it and speaks in it. They come with the leader that voters elect; see 'crux key show', and take the machine off the network till then.");
+        else if (kind == OrderKind.Deny && ids.Except(keys.Pending.Select(it => NodeId.Read(it.NodeId.Span))).ToList() is { Count: > 0 } others)
+            run.Warn($"A member that is denied keeps the keys in use, and reads what the others say; for new ones: 'crux node revoke {string.Join(' ', others)}'.");
         return ExitCode.Ok;
+    }
+
+    // A machine that was set up anew has the name and address of the stolen one, and until it has asked here they mean the stolen key.
+    private static void RefuseRevokedNames(IEnumerable<(string Word, NodeId Id)> meant, GetKeysReply keys)
+    {
+        foreach (var (word, id) in meant.Where(it => !NodeId.TryParse(it.Word, out _)))
+        {
+            if (keys.ShutOut.FirstOrDefault(it => it.Revoked && NodeId.Read(it.NodeId.Span) == id) is { } revoked)
+            {
+                throw new Failure(ExitCode.Refused, $"Nothing was done: '{word}' is the key that order {revoked.Order} revoked. A machine that was set up anew has another, "
+                    + $"which 'crux status' shows there. To trust the revoked one again, give its id: {id}.");
+            }
+        }
     }
 
     private static async Task<int> ListAsync(CommandRun run, NodeConnection node, CancellationToken cancellationToken)

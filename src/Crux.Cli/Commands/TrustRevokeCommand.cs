@@ -16,7 +16,7 @@ internal static class TrustRevokeCommand
         var forGood = new Option<bool>("--for-good") { Description = "With --service: new keys are void too, until 'crux trust restore'" };
         var command = new TaughtCommand("revoke", "Takes trust from nodes for good: their connections and streams end everywhere, their services are gone, and new keys leave them out. Or only from keys of one service there.")
         {
-            Examples = [("crux trust revoke node17 --service web --operator-key prod.operator", "a stolen key of a process: void everywhere, connections ended, a new one taken"), ("crux trust revoke node17 --operator-key prod.operator", "a stolen machine; then do what the command says"), ("crux node approve node17 --operator-key prod.operator", "undoes it")],
+            Examples = [("crux trust revoke node17 --service web --operator-key prod.operator", "a stolen key of a process: void everywhere, connections ended, a new one taken"), ("crux trust revoke node17 --operator-key prod.operator", "a stolen machine; then do what the command says"), ("crux node list", "shows its id, by which 'crux node approve' undoes it")],
         };
         command.Add(nodes);
         command.Add(service);
@@ -47,6 +47,7 @@ internal static class TrustRevokeCommand
         run.Answer(
             () => new OrderJson("revoke", order.Sequence, [.. ids.Select(id => id.ToString())]),
             terminal => terminal.Out.WriteLine($"Order {order.Sequence}, revoke {string.Join(", ", nodes)}: their connections end wherever it is heard, and for good; {node.Spread}."));
+        run.Warn(KnownNodes.Forget(keyPath, ids));
         run.Warn(keys.Generation == 0
             ? "This flock has no keys of its own yet: until it has, who holds the flock file reads it and speaks in it. They come with the leader that voters elect; see 'crux key show', and take the machine off the network till then."
             : "They read what members tell each other until the new generation of keys is in use, a moment from now: see 'crux key show'.");

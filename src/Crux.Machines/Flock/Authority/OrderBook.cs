@@ -140,6 +140,10 @@ internal sealed class OrderBook
     public bool MayHaveForgotten(ulong sequence) =>
         sequence <= _floor || (_orders.Count(IsOther) == MaxOrders && sequence < _orders.Find(IsOther)!.Sequence);
 
+    /// <summary>Of a node that the order with this sequence shut out: whether it was revoked, by that or before it, or may have been by one that is remembered no more.</summary>
+    public bool MayBeRevoked(NodeId id, ulong sequence) => IsBeforeRevocations(sequence)
+        || _orders.FindLast(order => order.IsFirm && order.Kind != OrderKind.Deny && OrderNodes.Overlap(order.Payload.Span, id.ToArray())) is { Kind: OrderKind.Revoke };
+
     /// <summary>Whether an order may be news to a member whose floor this is.</summary>
     public bool MayBeNews(OperatorOrder order, ulong floor) => OwnLimit(order.Kind) is not null || order.Sequence > floor || Amends(order);
 
@@ -219,12 +223,12 @@ internal sealed class OrderBook
     private bool IsAmendment(OperatorOrder order) => order.Sequence <= _floor && Amends(order);
 
     // A revocation that came later may be forgotten, and nobody knows any more whom it named: a newcomer would let in a stolen node by the approval alone.
-    private bool MayBeOverruled(OperatorOrder order) => IsOfAdmission(order) && IsBeforeRevocations(order);
+    private bool MayBeOverruled(OperatorOrder order) => IsOfAdmission(order) && IsBeforeRevocations(order.Sequence);
 
-    private bool IsBeforeRevocations(OperatorOrder order) => _orders.Count(IsRevocation) == MaxRevocations && order.Sequence <= _orders.Find(IsRevocation)!.Sequence;
+    private bool IsBeforeRevocations(ulong sequence) => _orders.Count(IsRevocation) == MaxRevocations && sequence <= _orders.Find(IsRevocation)!.Sequence;
 
     // Only while everything is remembered that was said of a node since: a newcomer would keep out who was approved, or let in who was revoked.
-    private IReadOnlySet<NodeId>? FindMembers() => Latest(OrderKind.Admission) is { } admission && !IsBeforeRevocations(admission) && _orders.Count(IsAmendment) < MaxAmendments
+    private IReadOnlySet<NodeId>? FindMembers() => Latest(OrderKind.Admission) is { } admission && !IsBeforeRevocations(admission.Sequence) && _orders.Count(IsAmendment) < MaxAmendments
         ? MemberRoll.Read(_orders.FindAll(order => MemberRoll.Belongs(order, admission)))
         : null;
 

@@ -107,7 +107,7 @@ internal sealed class KeyDesk
         KnowsMembers = _state.Admission.KnowsMembers,
         // Who came after approval began refuses old members that it does not know, and learns from others that they are members.
         Pending = [.. _state.Admission.Pending.Where(asker => !_state.View.IsLive(asker.Address))],
-        ShutOut = [.. _state.Admission.ShutOut.Take(KeyReport.MaxShutOut)],
+        ShutOut = [.. _orders.Barred.Take(KeyReport.MaxShutOut)],
         Refused = Refused,
     };
 

@@ -49,6 +49,10 @@ internal sealed class KeyOrders
         }
     }
 
+    /// <summary>The nodes that are shut out, the last said first. A denial may be as firm as a revocation, and still asks for no new keys.</summary>
+    public IEnumerable<ShutOutNode> Barred => _state.Admission.Verdicts.Where(it => !it.Value.MayJoin).OrderByDescending(it => it.Value.Sequence)
+        .Select(it => new ShutOutNode(it.Key, it.Value.Sequence, it.Value.IsFirm && _book.MayBeRevoked(it.Key, it.Value.Sequence)));
+
     /// <summary>The order that the present keys answer; 0 for none.</summary>
     public Func<ulong>? Answered { get; set; }
 

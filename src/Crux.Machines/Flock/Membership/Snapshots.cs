@@ -145,7 +145,7 @@ internal sealed class Snapshots
         if (!names.TryAdd(name, id))
         {
             var holder = names[name];
-            var given = $"{name[..Math.Min(name.Length, NameRules.MaxLength - 9)]}-{id.Brief}";
+            var given = NameTaken.Suffixed(name, id);
             if (IsWatched && _raised.Count < MaxRaised && _raised.Add((holder, id)))
                 _state.Raise(new NameTaken(name, holder, id, given));
             name = given;

@@ -29,6 +29,25 @@ public sealed class RevocationStories
         SealedFlock.AssertShutOut(flock, thief);
     }
 
+    /// <summary>Denied by the root key it was shown as revoked, and had the keys in use.</summary>
+    [Fact]
+    public void Only_who_is_left_out_by_new_keys_is_said_to_be_revoked()
+    {
+        var flock = SealedFlock.Of(6, 1);
+        var (leader, denied) = (SealedFlock.LeaderOf(flock), SealedFlock.MemberOf(flock));
+        var revoked = SealedFlock.MemberOf(flock, denied);
+        SealedFlock.Place(flock, leader, OrderKind.Revoke, OrderNodes.Write([revoked.Id]));
+        SealedFlock.Place(flock, leader, OrderKind.Deny, OrderNodes.Write([denied.Id]));
+        Assert.Equal([(denied.Id, false), (revoked.Id, true)], leader.Machine.Keys.ShutOut.Select(node => (node.Id, node.IsRevoked)));
+        SealedFlock.Place(flock, leader, OrderKind.Deny, OrderNodes.Write([revoked.Id]));
+        Assert.True(leader.Machine.Keys.ShutOut[0].IsRevoked);
+
+        // So many more that the first is forgotten.
+        for (var other = 1UL; other <= OrderBook.MaxRevocations; other++)
+            SealedFlock.Place(flock, leader, OrderKind.Revoke, OrderNodes.Write([new NodeId(1, other)]));
+        Assert.True(leader.Machine.Keys.ShutOut.Single(node => node.Id == revoked.Id).IsRevoked);
+    }
+
     /// <summary>It had each new leader step down before that one had made keys, and so kept those that it had.</summary>
     [Fact]
     public void Nobody_follows_a_claim_of_who_was_revoked()
