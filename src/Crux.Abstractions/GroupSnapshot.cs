@@ -17,8 +17,14 @@ public sealed record GroupSnapshot
     /// </summary>
     public required ImmutableArray<Member> Members { get; init; }
 
-    /// <summary>How many members the view holds, those included whose blob has not come yet; 0 where the group does not say.</summary>
-    public int Size { get; init; }
+    /// <summary>How many members the view holds, those included whose blob has not come yet.</summary>
+    public int Size { get => Math.Max(field, Members.Length); init; }
+
+    /// <summary>Whether there are such: then a node that is not among <see cref="Members"/> may be a member all the same.</summary>
+    public bool IsPartial => Members.Length < Size;
+
+    /// <summary>How many of those whose blob has not come are unreachable.</summary>
+    public int UnnamedUnreachable { get; init; }
 
     /// <summary>The leader; null while there is none.</summary>
     public NodeId? Leader { get; init; }
@@ -45,6 +51,9 @@ public sealed record GroupSnapshot
 
     /// <summary>Grows with every change that this node saw.</summary>
     public ulong Revision { get; init; }
+
+    /// <summary>Whether this node may be one of the members whose blob has not come.</summary>
+    public bool MayBeUnnamed(NodeId id) => IsPartial && Find(id) is null && !ShutOut.Contains(id);
 
     /// <summary>The member with this id, or null.</summary>
     public Member? Find(NodeId id)

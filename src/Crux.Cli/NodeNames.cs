@@ -19,7 +19,7 @@ internal static class NodeNames
             return [];
         if (words.Count > OrderNodes.MaxNodes)
             throw new Failure(ExitCode.Usage, $"One order names at most {OrderNodes.MaxNodes} nodes: give it in several.");
-        var known = await AllAsync(node, cancellationToken);
+        var (known, unnamed) = await AllAsync(node, cancellationToken);
         return [.. words.Select(word =>
         {
             // Of a node that is shut out and was not heard since a restart, name and address are empty too.
@@ -35,6 +35,7 @@ internal static class NodeNames
             return fitting switch
             {
                 [var one] => NodeId.Read(one.Span),
+                [] when unnamed > 0 => throw new Failure(ExitCode.Refused, $"This node has yet to fetch the names of {unnamed} members, and '{word}' is none of the others: give its id, or ask the leader, which has them all."),
                 [] => throw new Failure(ExitCode.Refused, $"Nobody here is called '{word}': give {InWords}."),
                 _ => throw new Failure(ExitCode.Refused, $"'{word}' fits {fitting.Count} nodes: give an id, {string.Join(" or ", fitting.Select(Words.Hex))}."),
             };
@@ -45,7 +46,7 @@ internal static class NodeNames
     public static async Task<Dictionary<NodeId, string>> KnownAsync(NodeConnection node, CancellationToken cancellationToken)
     {
         var names = new Dictionary<NodeId, string>();
-        foreach (var (id, name, _) in await AllAsync(node, cancellationToken))
+        foreach (var (id, name, _) in (await AllAsync(node, cancellationToken)).Known)
         {
             if (name.Length > 0)
                 names.TryAdd(NodeId.Read(id.Span), name);
@@ -60,11 +61,11 @@ internal static class NodeNames
     // With its port or without.
     private static bool IsAt(string address, string word) => NetAddress.TryParse(address, out var its) && NetAddress.TryParse(word, out var meant) && (its == meant || its.WithPort(0) == meant);
 
-    private static async Task<List<(ByteString NodeId, string Name, string Address)>> AllAsync(NodeConnection node, CancellationToken cancellationToken)
+    private static async Task<(List<(ByteString NodeId, string Name, string Address)> Known, uint Unnamed)> AllAsync(NodeConnection node, CancellationToken cancellationToken)
     {
         var members = await node.Operator.ListMembersAsync(new ListMembersRequest(), node.Within(cancellationToken));
         var keys = await node.Operator.GetKeysAsync(new GetKeysRequest(), node.Within(cancellationToken));
-        return [.. members.Members.Select(it => (it.NodeId, it.Name, it.Address)).Concat(keys.Pending.Select(it => (it.NodeId, it.Name, it.Address)))
-            .Concat(keys.ShutOut.Select(it => (it.NodeId, it.Name, it.Address)))];
+        return ([.. members.Members.Select(it => (it.NodeId, it.Name, it.Address)).Concat(keys.Pending.Select(it => (it.NodeId, it.Name, it.Address)))
+            .Concat(keys.ShutOut.Select(it => (it.NodeId, it.Name, it.Address)))], members.Unnamed);
     }
 }

@@ -54,7 +54,7 @@ public sealed class PeerDoor(IGroupView view, Func<IReadOnlyList<NetAddress>, Ta
     // Of one host several nodes may come, on ports of their own: then one of them may have to try twice.
     private bool IsKnown(GroupSnapshot snapshot, NetAddress host)
     {
-        if (snapshot.Members.Length >= snapshot.Size)
+        if (!snapshot.IsPartial)
             return true;
         var hosts = _hosts;
         if (hosts.Snapshot != snapshot)

@@ -119,6 +119,22 @@ public sealed class FlockTests
         Assert.Equal([StaticNode.Id(1), StaticNode.Id(2), StaticNode.Id(10)], OrderNodes.Read(Assert.Single(node.Desk.Orders).Payload.Span));
     }
 
+    /// <summary>A member of thousands knows few names. It counted the others as alive, and the secret was replaced without them.</summary>
+    [Fact]
+    public async Task Members_are_unreachable_though_their_names_are_not_known()
+    {
+        await using var node = await StaticNode.StartAsync(it => it.View.Start(view => view with { Size = 2_000, UnnamedUnreachable = 900 }));
+        using var folder = new TemporaryFolder();
+        Assert.Contains("900 members are unreachable. See", (await node.RunAsync("status")).Out, StringComparison.Ordinal);
+        Assert.Contains("899 more members are unreachable", (await node.RunAsync("doctor")).Out, StringComparison.Ordinal);
+        Assert.Contains("900 of them are unreachable", (await node.RunAsync("members")).Out, StringComparison.Ordinal);
+        Assert.Equal(2_000, (await node.RunAsync("flock", "show", "--json")).Json.GetProperty("members").GetInt32());
+        Assert.Equal(ExitCode.No, (await node.RunAsync("secret", "replace", "--out", folder.At("new.flock"), "--operator-key", node.WriteKey())).Code);
+        Assert.Contains("the names of 1997 members", (await node.RunAsync("node", "revoke", "node4711", "--operator-key", node.KeyPath)).Error, StringComparison.Ordinal);
+        Assert.Equal("900 unreachable members are given up.\n", (await node.RunAsync("flock", "accept-loss", "--operator-key", node.KeyPath)).Out);
+        Assert.Equal([StaticNode.Id(1)], OrderNodes.Read(Assert.Single(node.Desk.Orders).Payload.Span));
+    }
+
     [Fact]
     public async Task A_refounding_shows_who_is_missing_first_and_is_done_when_it_is_meant()
     {

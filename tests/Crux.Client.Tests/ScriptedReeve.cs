@@ -23,6 +23,7 @@ internal sealed class ScriptedReeve : Reeve.ReeveBase, IAsyncDisposable
     private WebApplication _host = null!;
     private ulong _revision;
     private int _lookUps;
+    private NodeId _unnamed;
 
     private ScriptedReeve(LocalNode behind) => _behind = behind;
 
@@ -70,6 +71,15 @@ internal sealed class ScriptedReeve : Reeve.ReeveBase, IAsyncDisposable
 
     public void ShowNodes(NodeId[] nodes, NodeId[] shutOut) =>
         _nodes.Writer.TryWrite(new WatchNodesReply { NodeIds = { nodes.Select(ToProto) }, ShutOutIds = { shutOut.Select(ToProto) }, Revision = ++_revision });
+
+    /// <summary>As in a large flock: it names nobody until it is asked who is at an address, and then this node.</summary>
+    public void ShowOnlyWhenAsked(NodeId node)
+    {
+        _unnamed = node;
+        _nodes.Writer.TryWrite(new WatchNodesReply { IsPartial = true, Revision = ++_revision });
+    }
+
+    public override Task<MeetReply> Meet(MeetRequest request, ServerCallContext context) => Task.FromResult(new MeetReply { NodeIds = { ToProto(_unnamed) } });
 
     public override Task<EnrollReply> Enroll(EnrollRequest request, ServerCallContext context)
     {

@@ -29,16 +29,17 @@ internal static class FlockAcceptLossCommand
     {
         var reply = await node.Operator.ListMembersAsync(new ListMembersRequest(), node.Within(cancellationToken));
         var lost = reply.Members.Where(member => member.Unreachable).ToList();
-        if (lost.Count == 0)
+        var count = lost.Count + reply.UnnamedUnreachable;
+        if (count == 0)
             throw new Failure(ExitCode.No, "No member is unreachable, so there is no loss to accept. See 'crux members'.");
-        // The witness goes first; too many to name are meant all.
+        // The witness goes first; where they are too many to name, or some have no name here, all are meant.
         List<NodeId> named = [IdOf(reply.Members.Single(member => member.Self))];
-        if (lost.Count < OrderNodes.MaxNodes)
+        if (count < OrderNodes.MaxNodes && count == lost.Count)
             named.AddRange(lost.Select(IdOf));
         var order = await OperatorOrders.GiveAsync(node, key, OrderKind.AcceptLoss, OrderNodes.Write(named), cancellationToken);
         run.Answer(
             () => new OrderJson("accept-loss", order.Sequence, [.. lost.Select(member => Words.Hex(member.NodeId))]),
-            terminal => terminal.Out.WriteLine($"{lost.Count} unreachable {(lost.Count == 1 ? "member is" : "members are")} given up."));
+            terminal => terminal.Out.WriteLine($"{count} unreachable {(count == 1 ? "member is" : "members are")} given up."));
         return ExitCode.Ok;
     }
 

@@ -44,6 +44,8 @@ internal static class MembersCommand
             run.Warn($"{unreachable} of {members.Count} unreachable: kept in the view, not offered to clients. See 'crux watch' for their return.");
         if (reply.Unnamed > 0)
             run.Warn($"{reply.Unnamed} more are in the view, and this node has not heard their names yet: it fetches them now, some 50 a second. Ask again, or ask on the leader.");
+        if (reply.UnnamedUnreachable > 0)
+            run.Warn($"{reply.UnnamedUnreachable} of them are unreachable.");
         if (!reply.Settled)
             run.Warn("The view has not settled yet: more nodes may appear. See 'crux watch'.");
         return ExitCode.Ok;

@@ -22,7 +22,7 @@ internal sealed class TrustedNodes(ReeveLink link, TimeSpan hold) : IDisposable
     private readonly long _start = link.Time.GetTimestamp();
     private readonly HeldNodes _unheard = new(hold);
     private readonly HeldNodes _left = new(hold);
-    private FrozenSet<NodeId> _told = FrozenSet<NodeId>.Empty;
+    private volatile FrozenSet<NodeId> _told = FrozenSet<NodeId>.Empty;
     private ITimer? _aging;
     private volatile FrozenSet<NodeId> _shutOut = FrozenSet<NodeId>.Empty;
     private volatile FrozenSet<NodeId> _callers = FrozenSet<NodeId>.Empty;
@@ -43,6 +43,9 @@ internal sealed class TrustedNodes(ReeveLink link, TimeSpan hold) : IDisposable
 
     /// <summary>Whether the flock has said that this node is not part of it.</summary>
     public bool IsGone(NodeId node) => _current is { } known && !known.Contains(node);
+
+    /// <summary>Whether it counts only for the hold: a restarted reeve has not named it yet.</summary>
+    public bool IsUnheard(NodeId node) => Contains(node) && !_told.Contains(node);
 
     /// <summary>Whether an operator shut it out: then what it vouches for is not to be talked to, even where it answers.</summary>
     public bool IsShutOut(NodeId node) => _shutOut.Contains(node);

@@ -1,3 +1,4 @@
+using System.Net;
 using Crux.Client.Connect;
 using Crux.Listening;
 using Microsoft.AspNetCore.Connections;
@@ -18,12 +19,18 @@ internal sealed class PeerConnections : IDisposable
     /// <summary>Connections at once under one name from one node: many processes may have it, and one that goes wild must not have them all.</summary>
     public const int MaxPerCaller = 512;
 
+    // Half of the questions that may wait at a node. An answer takes up to a second, and the hold is half a minute: enough for callers on nine hundred nodes.
+    private const int MeetingsAtOnce = 32;
+
+    private static readonly TimeSpan RemindingPause = TimeSpan.FromSeconds(1);
+
     private readonly Dictionary<(NodeId Node, string Service), int> _byCaller = [];
     private readonly Lock _gate = new();
     private readonly Dictionary<ConnectionContext, PeerStatement> _open = [];
     private readonly TrustedNodes _nodes;
     private readonly IReadOnlyList<string> _served;
     private readonly TimeProvider _time;
+    private int _isReminding;
 
     /// <param name="nodes">Whose callers may connect.</param>
     /// <param name="served">The instances that the listener serves.</param>
@@ -69,7 +76,30 @@ internal sealed class PeerConnections : IDisposable
 
     public void Dispose() => _nodes.Changed -= EndGone;
 
-    private void EndGone() => Find(IsGone).ForEach(End);
+    private void EndGone()
+    {
+        Find(IsGone).ForEach(End);
+        if (Interlocked.Exchange(ref _isReminding, 1) == 0)
+            _ = RemindAsync();
+    }
+
+    // In a large flock a restarted node fetches the keys only of those that it has to do with, and does not know who is connected here. It ends with the hold at the latest.
+    private async Task RemindAsync()
+    {
+        try
+        {
+            while (Find(caller => _nodes.IsUnheard(caller.Node)) is { Count: > 0 } unheard)
+            {
+                var hosts = unheard.Select(connection => connection.RemoteEndPoint).OfType<IPEndPoint>().DistinctBy(remote => remote.Address).ToList();
+                await Parallel.ForEachAsync(hosts, new ParallelOptions { MaxDegreeOfParallelism = MeetingsAtOnce }, _nodes.MeetAsync);
+                await Task.Delay(RemindingPause, _time);
+            }
+        }
+        finally
+        {
+            Volatile.Write(ref _isReminding, 0);
+        }
+    }
 
     private bool IsGone(PeerStatement caller) => !_nodes.MayCall(caller.Node) || _nodes.Bans.Void(caller, _served);
 

@@ -15,18 +15,21 @@ internal static class Answering
         var ranked = Ranking.Rank(
             selector.Version is null ? candidates : candidates.Where(entry => InstanceName.CompareVersions(entry.Instance.Version, selector.Version) == 0),
             view);
-        // Ready is said of an answer only once it holds all that the steward had to say.
-        var standing = steward == StewardPhase.Ready && !followed.IsComplete ? StewardPhase.Rebuilding : steward;
-        return new ReeveAnswer(selector, ranked, revision, standing, followed.IsComplete, Note(followed, view, steward));
+        // Ready is said of an answer only once it holds all that the steward had to say, and offers it: an instance is offered only with the key of its node.
+        var lacksKeys = ranked.LeftOut.Any(offer => view.MayBeUnnamed(offer.Entry.Node));
+        var isComplete = followed.IsComplete && !lacksKeys;
+        var standing = steward == StewardPhase.Ready && !isComplete ? StewardPhase.Rebuilding : steward;
+        return new ReeveAnswer(selector, ranked, revision, standing, isComplete, Note(followed, view, steward, lacksKeys));
     }
 
-    private static string Note(InterestTable.Followed followed, GroupSnapshot view, StewardPhase steward)
+    private static string Note(InterestTable.Followed followed, GroupSnapshot view, StewardPhase steward, bool lacksKeys)
     {
         var name = view.Find(view.Self)?.Name ?? view.Self.Brief;
         return steward switch
         {
             StewardPhase.Absent => $"steward is away; this is what {name} last heard",
             StewardPhase.Rebuilding => $"steward is hearing from the nodes again; this is what {name} knows so far",
+            _ when lacksKeys => $"{name} is fetching the keys of nodes that run it; this is what it can offer so far",
             _ => followed.IsComplete ? "" : $"steward has not answered yet; this is what {name} knows so far",
         };
     }

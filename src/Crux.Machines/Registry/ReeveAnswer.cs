@@ -5,7 +5,7 @@ namespace Crux.Machines.Registry;
 /// <param name="Ranked">Every candidate.</param>
 /// <param name="Revision">Of the registry on this node.</param>
 /// <param name="Steward">How the steward stands.</param>
-/// <param name="IsComplete">Whether a steward has answered in full since the selector is followed.</param>
+/// <param name="IsComplete">Whether a steward has answered in full since the selector is followed, and no key of a node is still being fetched for it.</param>
 /// <param name="Note">For people, where there is something to say.</param>
 public sealed record ReeveAnswer(Selector Selector, RankedOffers Ranked, ulong Revision, StewardPhase Steward, bool IsComplete, string Note)
 {

@@ -93,7 +93,7 @@ public sealed class ReeveMachine
             _standby.IsWhole = false;
         if (isOtherwise || isRefresh)
             ReportInterest(isRefresh, outbox);
-        if (before.Leader is null != view.Leader is null)
+        if (before.Leader is null != view.Leader is null || before.IsPartial != view.IsPartial)
             _allTouched = true;
         Settle(outbox);
     }

@@ -11,12 +11,13 @@ internal sealed class Roster
     // Who is alive and has not been heard: as long as there are any, the rebuilding goes on.
     private readonly SortedSet<NodeId> _awaited = [];
     private Sight? _sight;
+    private int _awaitedUnnamed;
 
     /// <summary>How many have told everything.</summary>
     public int Heard { get; private set; }
 
     /// <summary>Whether there is somebody alive who has not.</summary>
-    public bool IsWaiting => _awaited.Count > 0;
+    public bool IsWaiting => _awaited.Count + _awaitedUnnamed > 0;
 
     /// <summary>The open streams, ordered.</summary>
     public ImmutableArray<ulong> Streams => [.. _byStream.Keys.Order()];
@@ -54,7 +55,7 @@ internal sealed class Roster
         reeve.Parts = null;
     }
 
-    /// <summary>Those whose nodes are in the view no more.</summary>
+    /// <summary>Those whose nodes the view does not name.</summary>
     public List<Attendance> LeftOut(GroupSnapshot view) => [.. _reeves.Values.Where(reeve => view.Find(reeve.Node) is null)];
 
     /// <summary>Nothing more is known of a node.</summary>
@@ -64,8 +65,9 @@ internal sealed class Roster
         Heard -= reeve.IsHeard ? 1 : 0;
     }
 
-    /// <summary>The members who have not told everything, whether they are awaited or can't be reached.</summary>
-    public IReadOnlySet<NodeId> Unheard(GroupSnapshot view) => view.Members.Where(member => !IsHeard(member)).Select(member => member.Id).ToHashSet();
+    /// <summary>The members who have not told everything, whether they are awaited or can't be reached; of those without a name, whom it has inherited something of.</summary>
+    public IReadOnlySet<NodeId> Unheard(GroupSnapshot view) =>
+        view.Members.Where(member => !IsHeard(member)).Select(member => member.Id).Concat(LeftOut(view).Select(reeve => reeve.Node)).ToHashSet();
 
     /// <summary>A reeve has told everything.</summary>
     public void Hear(Attendance reeve)
@@ -81,6 +83,7 @@ internal sealed class Roster
     public void Review(GroupSnapshot view)
     {
         _sight = null;
+        _awaitedUnnamed = view.Size - view.Members.Length - view.UnnamedUnreachable;
         _awaited.Clear();
         _awaited.UnionWith(view.Members.Where(member => member.Status == MemberStatus.Alive && !IsHeard(member)).Select(member => member.Id));
     }

@@ -27,10 +27,10 @@ public sealed class StewardMachine
     {
         (_view, _token, _options) = (view, view.Token, options);
         (_admission, _isolation) = (new Admission(options), new Isolation(options.IsolationLimit));
-        _readyBy = now + options.RebuildTime(view.Members.Length);
+        _readyBy = now + options.RebuildTime(view.Size);
         Phase = inheritance is null ? StewardPhase.Rebuilding : StewardPhase.Ready;
         _announcements = new Announcements(_token, _table, options.GatherPeriod, gathers: inheritance is null);
-        foreach (var entry in (inheritance?.Entries ?? []).Where(entry => entry.Group == view.Group && view.Find(entry.Node) is not null).Take(options.MaxEntries))
+        foreach (var entry in (inheritance?.Entries ?? []).Where(entry => entry.Group == view.Group && (view.Find(entry.Node) is not null || view.MayBeUnnamed(entry.Node))).Take(options.MaxEntries))
         {
             // A point that changed its api while nobody led may be known by both. Its reeve says which is true.
             if (_roster.Of(entry.Node).Entries.Put(entry) is { } other)
@@ -63,7 +63,7 @@ public sealed class StewardMachine
     public RegistryState State => new([.. _table.All], _roster.Unheard(_view), _view);
 
     /// <summary>How it stands, as it tells the reeves.</summary>
-    public StandingPush Standing => new(_token, Phase, _roster.Heard, _view.Members.Length);
+    public StandingPush Standing => new(_token, Phase, _roster.Heard, _view.Size);
 
     /// <summary>When <see cref="Tick"/> has something to do next.</summary>
     public Instant NextDeadline => Instant.Min(
@@ -72,9 +72,11 @@ public sealed class StewardMachine
     /// <summary>Takes a newer view of the same term. What ran on nodes that have left it goes in one event.</summary>
     public void See(Instant now, GroupSnapshot view, StewardOutbox outbox)
     {
+        var before = _view;
         _view = view;
         var removed = new List<GoneEntry>();
-        foreach (var reeve in _roster.LeftOut(view))
+        // What was inherited may run on members that have no name here yet. They get one as their reeves come, for which there is the time of the rebuilding.
+        foreach (var reeve in _roster.LeftOut(view).Where(reeve => before.Find(reeve.Node) is not null || !view.MayBeUnnamed(reeve.Node)))
         {
             removed.AddRange(reeve.Entries.All.Concat(_unconfirmed.TakeOf(reeve.Node)).Select(entry => new GoneEntry(entry, DepartureKind.Lost, GoneEntry.LeftView)));
             if (reeve.Stream != 0)
@@ -292,6 +294,17 @@ public sealed class StewardMachine
         _roster.Close(reeve);
     }
 
+    // Without a word that they have gone, for they may only be late: a reeve that knows such a node keeps what it runs, and asks again.
+    private void ForgetUnnamed()
+    {
+        foreach (var reeve in _roster.LeftOut(_view))
+        {
+            foreach (var entry in reeve.Entries.All)
+                _table.Remove(entry.Instance.Api, entry.Key);
+            _roster.Remove(reeve);
+        }
+    }
+
     private void CheckReached(Instant now)
     {
         var hasOwn = _roster.HasStream(_view.Self);
@@ -303,6 +316,7 @@ public sealed class StewardMachine
     {
         if (!_isRebuilding || (now < _readyBy && _roster.IsWaiting))
             return;
+        ForgetUnnamed();
         _isRebuilding = false;
         Phase = StewardPhase.Ready;
         if (_roster.Streams is { Length: > 0 } streams)

@@ -21,7 +21,7 @@ internal static class Standings
             }
             yield return Standing.Waiting(snapshot.IsSettled
                 ? "a leader"
-                : $"the view to settle; {snapshot.Members.Length} {(snapshot.Members.Length == 1 ? "member" : "members")} so far");
+                : $"the view to settle; {snapshot.Size} {(snapshot.Size == 1 ? "member" : "members")} so far");
         }
     }
 
@@ -38,7 +38,7 @@ internal static class Standings
                     return Standing.Idle;
                 return status.Phase == StewardPhase.Ready
                     ? Standing.Done
-                    : Standing.Waiting($"the nodes to tell what they have; {status.Heard} of {Math.Max(status.Expected, snapshot.Members.Length)} so far");
+                    : Standing.Waiting($"the nodes to tell what they have; {status.Heard} of {Math.Max(status.Expected, snapshot.Size)} so far");
             },
             cancellation);
 

@@ -24,7 +24,7 @@ internal sealed partial class FlockReporter : IDisposable
         _meter = new Meter(new MeterOptions(Name) { Tags = [new("crux.node", node)] });
         _leaderChanges = _meter.CreateCounter<long>("crux.flock.leader_changes", "{change}", "Changes of leader that this node saw.");
         _viewChanges = _meter.CreateCounter<long>("crux.flock.view_changes", "{change}", "Members that joined, left or changed, as this node saw it.");
-        _meter.CreateObservableGauge("crux.flock.members", () => current().Members.Length, "{node}", "Members in this node's view.");
+        _meter.CreateObservableGauge("crux.flock.members", () => current().Size, "{node}", "Members in this node's view.");
         _meter.CreateObservableCounter("crux.flock.datagrams", () => Datagrams(confab.Counters), "{datagram}", "Datagrams by fate.");
         _meter.CreateObservableCounter("crux.flock.bytes", () => Bytes(confab.Counters), "By", "Datagram payload by direction.");
         _meter.CreateObservableCounter("crux.flock.rejected", () => Rejected(counters), "{datagram}", "Datagrams that could not be used, by reason.");

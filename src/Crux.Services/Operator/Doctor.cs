@@ -64,15 +64,16 @@ internal static class Doctor
             yield return new("no-range", true, "This node looks nowhere for others; it only hears those that find it.", "Give fulcrum a --range or a --contact.");
         if (isKeptOut)
             yield break;
-        if (view.Members.Where(member => member.Status == MemberStatus.Unreachable).ToList() is [var silent, .. var more])
+        var silent = view.Members.Where(member => member.Status == MemberStatus.Unreachable).Select(member => member.Name).ToList();
+        if (silent.Count + view.UnnamedUnreachable - 1 is >= 0 and var more)
         {
-            yield return new("unreachable", true, $"{silent.Name}{(more.Count == 0 ? " is" : $" and {more.Count} more members are")} unreachable: a partition, or many have stopped at once.",
-                $"'crux members' lists them, and 'crux doctor {silent.Name}' asks there. If they are lost for good: 'crux flock accept-loss'.");
+            yield return new("unreachable", true, $"{silent.FirstOrDefault("One without a name here")}{(more == 0 ? " is" : $" and {more} more members are")} unreachable: a partition, or many have stopped at once.",
+                $"'crux members' lists those whose names are known, and 'crux doctor {silent.FirstOrDefault("NODE")}' asks there. If they are lost for good: 'crux flock accept-loss'.");
             yield break;
         }
-        if (view.Members.Length > 1)
+        if (view.Size > 1)
         {
-            yield return new("members", false, $"{view.Members.Length} members are in the view.", "");
+            yield return new("members", false, $"{view.Size} members are in the view.", "");
             yield break;
         }
         if (lastToLeave is not null)

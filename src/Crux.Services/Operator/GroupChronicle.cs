@@ -135,7 +135,7 @@ internal sealed class GroupChronicle(IGroupView group, OperatorEvents events, Ti
                 : $"{NameOf(now, leader)} leads {now.Group} provisionally: no voters have elected it.");
         }
         if (!before.IsSettled && now.IsSettled)
-            events.Publish("member", $"The view has settled: {now.Members.Length} members.");
+            events.Publish("member", $"The view has settled: {now.Size} members.");
     }
 
     private static string NameOf(GroupSnapshot snapshot, NodeId id) => snapshot.Find(id)?.Name ?? id.Brief;

@@ -23,9 +23,13 @@ internal sealed class OperatorService(
     OrderReach reach,
     RuleBoard rules,
     HeldUpKeys heldUp,
-    IKeyDesk keys) : Protos.Operator.OperatorBase
+    IKeyDesk keys,
+    PeerDoor? door = null) : Protos.Operator.OperatorBase
 {
     private const int SecretBytes = 32;
+
+    // The probe after it may take three seconds, and crux waits five.
+    private static readonly TimeSpan MeetingLimit = TimeSpan.FromSeconds(1.5);
 
     public override async Task<GetStatusReply> GetStatus(GetStatusRequest request, ServerCallContext context)
     {
@@ -51,8 +55,8 @@ internal sealed class OperatorService(
             FlockId = node.FlockId,
             Version = node.Version,
             Uptime = Duration.FromTimeSpan(chronicle.Uptime),
-            MembersAlive = (uint)(Math.Max(view.Size, view.Members.Length) - unreachable.Count),
-            MembersUnreachable = (uint)unreachable.Count,
+            MembersAlive = (uint)(view.Size - unreachable.Count - view.UnnamedUnreachable),
+            MembersUnreachable = (uint)(unreachable.Count + view.UnnamedUnreachable),
             Settled = view.IsSettled,
             LeaderId = view.Leader is { } leaderId ? ByteString.CopyFrom(leaderId.ToArray()) : ByteString.Empty,
             LeaderName = leader?.Name ?? view.Leader?.Brief ?? "",
@@ -83,11 +87,18 @@ internal sealed class OperatorService(
     {
         var attributes = request.Attributes ? await AtDesk(orders.GatherAttributesAsync(context.CancellationToken)) : [];
         var byAddress = attributes.ToDictionary(it => it.Address);
-        if (group.Current.Members.Length < group.Current.Size)
+        if (group.Current.IsPartial)
             await AtDesk(orders.MeetEverybodyAsync(context.CancellationToken));
         var outside = Doctor.WhyOutside(await LookAsync(context), await KeysAsync(context), node);
         var view = group.Current;
-        var reply = new ListMembersReply { Settled = view.IsSettled, Revision = view.Revision, Unnamed = (uint)Math.Max(0, view.Size - view.Members.Length), Outside = outside ?? "" };
+        var reply = new ListMembersReply
+        {
+            Settled = view.IsSettled,
+            Revision = view.Revision,
+            Unnamed = (uint)(view.Size - view.Members.Length),
+            UnnamedUnreachable = (uint)view.UnnamedUnreachable,
+            Outside = outside ?? "",
+        };
         foreach (var member in view.Members)
         {
             var shown = new MemberInfo
@@ -235,10 +246,18 @@ internal sealed class OperatorService(
             if (await FindByNameAsync(request.Address, view, context) is { } named)
                 address = named;
             else if (!NetAddress.TryParse(request.Address, out address))
-                throw Invalid($"'{request.Address}' is no address, nor a name that this node remembers: write 10.0.0.2 or 10.0.0.2:{node.Address.Port}.");
+                throw Invalid($"'{request.Address}' is no address, nor a name that this node {(view.IsPartial ? "has fetched" : "remembers")}: write 10.0.0.2 or 10.0.0.2:{node.Address.Port}.");
             if (address.IsV4 != node.Address.IsV4)
                 throw Invalid($"'{request.Address}' is an {address.FamilyName} address, and this node speaks {node.Address.FamilyName}: a flock speaks one of the two. Give fulcrum there an --address like this node's {node.Address.ToIPAddress()}.");
             address = address.Port == 0 ? address.WithPort(node.Address.Port) : address;
+            // A member without a name here would be taken for a stranger. Its key comes from others.
+            if (view.IsPartial && door is not null)
+            {
+                using var patience = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
+                patience.CancelAfter(MeetingLimit);
+                await door.MeetAsync(address, patience.Token);
+                view = group.Current;
+            }
             probe = address == node.Address ? new(ProbeOutcome.Answer, ProbeOutcome.Answer, null) : await AtDesk(orders.ProbeAsync(address, context.CancellationToken));
             (reply.Udp, reply.Tcp) = (StandingShape.Word(probe.Udp), StandingShape.Word(probe.Tcp));
         }

@@ -26,8 +26,11 @@ internal static class OperatorWarnings
             yield return "There is no leader. See 'crux leader'.";
         if (!status.Settled)
             yield return "The view has not settled yet. See 'crux watch'.";
-        if (unreachable.Count > 0)
-            yield return $"{Count(unreachable.Count, "member is", "members are")} unreachable ({string.Join(", ", unreachable.Take(3))}{(unreachable.Count > 3 ? ", …" : "")}). See 'crux members'.";
+        if (status.MembersUnreachable > 0)
+        {
+            var some = unreachable.Count == 0 ? "" : $" ({string.Join(", ", unreachable.Take(3))}{(status.MembersUnreachable > Math.Min(3, unreachable.Count) ? ", …" : "")})";
+            yield return $"{Count((int)status.MembersUnreachable, "member is", "members are")} unreachable{some}. See 'crux members'.";
+        }
         if (status is { Settled: true, MembersAlive: 1, MembersUnreachable: 0 })
         {
             yield return lastToLeave is null

@@ -20,7 +20,7 @@ internal static class StandingShape
         {
             Uuid = Bytes(standing.Sealing.Uuid),
             Holders = (uint)standing.Sealing.Holders,
-            Members = (uint)view.Members.Length,
+            Members = (uint)view.Size,
             WaitsFor = standing.Sealing.WaitsFor,
             AbsorbedInto = Bytes(standing.Sealing.AbsorbedInto),
             Orders = (uint)standing.Orders,
@@ -70,7 +70,7 @@ internal static class StandingShape
         if (standing.Sealing.WaitsFor.Length > 0)
             yield return $"An order to seal this flock waits: {standing.Sealing.WaitsFor}. See 'crux flock show'.";
         if (standing.Sealing.AbsorbedInto != 0)
-            yield return $"This flock of {view.Members.Length} is to go into {standing.Sealing.AbsorbedInto}, and has not met it. See 'crux flock show'.";
+            yield return $"This flock of {view.Size} is to go into {standing.Sealing.AbsorbedInto}, and has not met it. See 'crux flock show'.";
     }
 
     public static IEnumerable<VoterInfo> Voters(FlockStanding standing) => standing.Election is not { } election ? [] : election.Voters.Select(voter => new VoterInfo

@@ -8,10 +8,10 @@ namespace Crux.Services.Reeve;
 /// </summary>
 internal sealed class NodeSearch(IPeers peers)
 {
-    /// <summary>Hosts asked for at once; the others have their turn when those have come.</summary>
+    /// <summary>Hosts asked for at once; the others have their turn with the next look.</summary>
     public const int MaxHosts = 256;
 
-    /// <summary>Time until it is looked again who is missing; twice as long each time, up to <see cref="MaxPause"/>.</summary>
+    /// <summary>Time between two looks at least, and until who is still missing is sought again; twice as long each time, up to <see cref="MaxPause"/>.</summary>
     public static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(500);
 
     /// <inheritdoc cref="FirstPause"/>
@@ -20,10 +20,11 @@ internal sealed class NodeSearch(IPeers peers)
     /// <summary>After so many looks a service's address is taken not to be its node's, and everybody's key is fetched.</summary>
     public const int LooksBeforeAll = 5;
 
-    private readonly HashSet<NetAddress> _hosts = [];
+    // Those that were asked for, and were still missing at the last look.
+    private readonly HashSet<NetAddress> _sought = [];
     private TimeSpan _pause = FirstPause;
     private int _looks;
-    private Instant _restsUntil = new(0);
+    private Instant _restsUntil = new(0), _againAt = new(0);
 
     /// <summary>When to look.</summary>
     public Instant Due { get; private set; } = Instant.Never;
@@ -31,34 +32,29 @@ internal sealed class NodeSearch(IPeers peers)
     /// <summary>Entries came, or the view moved.</summary>
     public void Stir(Instant now, GroupSnapshot view)
     {
-        if (view.Members.Length >= view.Size)
-        {
-            (Due, _pause, _looks) = (Instant.Never, FirstPause, 0);
-            return;
-        }
-        if (Due == Instant.Never)
-            (Due, _pause, _looks) = (Instant.Max(now, _restsUntil), FirstPause, 0);
+        Due = view.IsPartial ? Instant.Min(Due, Instant.Max(now, _restsUntil)) : Instant.Never;
+        if (!view.IsPartial)
+            _sought.Clear();
     }
 
-    /// <summary>Looks whose nodes are missing, and has them fetched.</summary>
+    /// <summary>Looks whose nodes are missing, and has them fetched. Who was not sought yet does not wait for those that were, in vain.</summary>
     public void Look(Instant now, GroupSnapshot view, IEnumerable<ServiceEntry> entries)
     {
         if (now < Due)
             return;
         // Each look goes through all entries, and each change of any of them is a reason for another one.
         _restsUntil = now + FirstPause;
-        _hosts.Clear();
-        foreach (var entry in entries)
-        {
-            if (_hosts.Count < MaxHosts && view.Find(entry.Node) is null)
-                _hosts.Add(entry.Address.WithPort(0));
-        }
-        if (_hosts.Count == 0)
-        {
-            Due = Instant.Never;
-            return;
-        }
-        peers.Seek([.. _hosts], everybody: ++_looks > LooksBeforeAll);
-        (Due, _pause) = (now + _pause, TimeSpan.FromTicks(Math.Min(2 * _pause.Ticks, MaxPause.Ticks)));
+        var missing = entries.Where(entry => view.Find(entry.Node) is null).Select(entry => entry.Address.WithPort(0)).ToHashSet();
+        _sought.IntersectWith(missing);
+        if (_sought.Count == 0)
+            (_againAt, _pause, _looks) = (now, FirstPause, 0);
+        var isAgain = now >= _againAt;
+        List<NetAddress> hosts = [.. missing.Except(_sought).Concat(isAgain ? _sought : []).Take(MaxHosts)];
+        _sought.UnionWith(hosts);
+        if (hosts.Count > 0)
+            peers.Seek(hosts, everybody: isAgain && ++_looks > LooksBeforeAll);
+        if (isAgain)
+            (_againAt, _pause) = (now + _pause, TimeSpan.FromTicks(Math.Min(2 * _pause.Ticks, MaxPause.Ticks)));
+        Due = missing.Count == 0 ? Instant.Never : missing.Count > _sought.Count ? _restsUntil : _againAt;
     }
 }

@@ -78,7 +78,7 @@ internal sealed class ReeveService(
             {
                 var snapshot = view.Current;
                 // Statements count while their node is in the view, reachable or not; what else moves there is no news here.
-                var reply = new WatchNodesReply { IsPartial = snapshot.Members.Length < snapshot.Size };
+                var reply = new WatchNodesReply { IsPartial = snapshot.IsPartial };
                 reply.NodeIds.AddRange(snapshot.Members.Select(member => EntryShape.ToProto(member.Id)));
                 reply.Bans.AddRange(rules.Current.Set.Bans.Select(RuleShape.ToProto));
                 reply.ShutOutIds.AddRange(snapshot.ShutOut.Select(EntryShape.ToProto));

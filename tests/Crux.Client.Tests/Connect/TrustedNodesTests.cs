@@ -1,5 +1,8 @@
+using System.Net;
 using Crux.Client.Connect;
+using Crux.Client.Hosting;
 using Crux.Testing.Time;
+using Microsoft.AspNetCore.Connections;
 
 namespace Crux.Client.Tests.Connect;
 
@@ -70,6 +73,31 @@ public sealed class TrustedNodesTests
 
         nodes.Apply([Here], KeyBans.None, isNewReeve: false, shutOut: [Beyond]);
         Assert.False(nodes.MayCall(Beyond));
+    }
+
+    /// <summary>In a large flock nobody fetched its key, and its calls were cut when the hold was over.</summary>
+    [Fact]
+    public async Task A_restarted_reeve_is_asked_for_the_nodes_of_those_who_are_connected()
+    {
+        await using var node = await LocalNode.StartNewAsync();
+        await using var reeve = await ScriptedReeve.StartAsync(node);
+        using var link = new ReeveLink(reeve.Socket, TimeSpan.FromSeconds(1), TimeProvider.System);
+        using var nodes = new TrustedNodes(link, TimeSpan.FromHours(1));
+        using var connections = new PeerConnections(nodes, ["web1_1"], TimeProvider.System);
+        nodes.Apply([There], KeyBans.None, isNewReeve: true);
+        await using var connection = new DefaultConnectionContext { RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 4000) };
+        var over = new TaskCompletionSource();
+        var serving = connections.ServeAsync(connection, new PeerStatement("caller", [], "demo", There, default, 1, 1, 0), _ => over.Task);
+
+        using var stop = new CancellationTokenSource();
+        var watching = nodes.RunAsync(stop.Token);
+        await Eventually.True(() => nodes.IsUnheard(There), "held for the new reeve");
+        reeve.ShowOnlyWhenAsked(There);
+        await Eventually.True(() => nodes.Contains(There) && !nodes.IsUnheard(There), "named by it");
+
+        over.SetResult();
+        await stop.CancelAsync();
+        await Task.WhenAll(serving, watching).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
     private static ReeveLink Link() => new("/nowhere/reeve.sock", TimeSpan.FromSeconds(1), TimeProvider.System);

@@ -42,6 +42,8 @@ public sealed class RestartStories
         flock.Nodes[1].IsDead = true;
         var moved = flock.Start(77, identity: 2);
         Assert.True(flock.RunUntil(() => flock.Living.All(node => node.View.Find(moved.Id)?.Address == moved.Address), TimeSpan.FromSeconds(2)), DiscoveryStories.Describe(flock));
+        // It counts once, and nobody waits for the name of another.
+        Assert.All(flock.Living.Where(node => node != moved), node => Assert.Equal((4, false), (node.View.Size, node.View.IsPartial)));
         Assert.True(flock.RunUntil(flock.IsAtOne, TimeSpan.FromSeconds(6)), DiscoveryStories.Describe(flock));
         flock.Run(TimeSpan.FromSeconds(12));
         Assert.All(flock.Living, node => Assert.DoesNotContain(node.Events, entry => entry.News is CloneSeen));

@@ -61,6 +61,34 @@ public sealed class NodeSearchTests
         Assert.Equal(2, looks);
     }
 
+    /// <summary>It waited for the pause, which was up to as long as a call's deadline.</summary>
+    [Fact]
+    public void A_node_that_is_newly_missed_is_sought_at_once_and_alone_while_others_are_sought_in_vain()
+    {
+        var peers = new SeekingPeers();
+        var (search, now) = (new NodeSearch(peers), new Instant(0));
+        search.Stir(now, View(size: 3));
+        for (var look = 0; look <= NodeSearch.LooksBeforeAll; look++)
+            search.Look(now = search.Due, View(size: 3), [Entry(There)]);
+        var (again, newcomer) = (search.Due, Entry(new NodeId(3, 3)) with { Address = NetAddress.V4(0x0A000003, 0) });
+        search.Stir(now += NodeSearch.FirstPause, View(size: 3));
+        search.Look(now, View(size: 3), [Entry(There), newcomer]);
+        Assert.Equal([newcomer.Address], peers.Sought[^1].Hosts);
+        Assert.Equal((false, again), (peers.Sought[^1].Everybody, search.Due));
+    }
+
+    [Fact]
+    public void Thousands_of_nodes_are_sought_part_after_part_without_growing_pauses()
+    {
+        var peers = new SeekingPeers();
+        var search = new NodeSearch(peers);
+        ServiceEntry[] entries = [.. Enumerable.Range(0, 10 * NodeSearch.MaxHosts).Select(number => Entry(There) with { Address = NetAddress.V4(0x0A010000 + (uint)number, 1) })];
+        search.Stir(new Instant(0), View(size: 9_000));
+        for (var look = 0; look < 10; look++)
+            search.Look(new Instant(0) + (NodeSearch.FirstPause * look), View(size: 9_000), entries);
+        Assert.Equal(entries.Length, peers.Sought.SelectMany(it => it.Hosts).Distinct().Count());
+    }
+
     [Fact]
     public void Where_all_are_named_nobody_is_sought()
     {

@@ -32,6 +32,16 @@ public sealed class RollTests
         Assert.Equal(0, asker.Machine!.WantHost(asker.ClockAt(story.World.Now.Ticks), NetAddress.V4(0x0A42_FFFF, 0), new FlockOutbox()));
     }
 
+    [Fact]
+    public void Those_beyond_a_split_are_counted_as_unreachable_with_a_name_or_without()
+    {
+        using var story = LargeFlock(seed: 5);
+        story.Partition(Nodes / 2).Run(TimeSpan.FromSeconds(30));
+        var views = Enumerable.Range(0, Nodes).Select(node => story.World.ViewOf(node)!).ToList();
+        Assert.All(views, view => Assert.Equal(Nodes / 2, view.UnnamedUnreachable + view.Members.Count(member => member.Status == MemberStatus.Unreachable)));
+        Assert.Contains(views, view => view.UnnamedUnreachable > 0);
+    }
+
     private static Scenario LargeFlock(ulong seed)
     {
         var options = new SimulationOptions

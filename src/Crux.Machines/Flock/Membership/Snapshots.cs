@@ -25,6 +25,7 @@ internal sealed class Snapshots
     private Instant? _due;
     private bool _isAside;
     private int _hidden;
+    private int _unnamedUnreachable;
 
     public Snapshots(FlockState state)
     {
@@ -83,6 +84,7 @@ internal sealed class Snapshots
             Self = _state.Id,
             Members = Members(),
             Size = _state.AsideFor is null ? _state.View.LiveCount - _hidden : 1,
+            UnnamedUnreachable = _unnamedUnreachable,
             Leader = Leader,
             Token = TokenOf(_state.Claim),
             Grade = _state.Claim is not { } claim || Leader is null ? LeaderGrade.None : claim.IsFenced ? LeaderGrade.Fenced : LeaderGrade.Provisional,
@@ -97,7 +99,7 @@ internal sealed class Snapshots
     private ImmutableArray<Member> Members()
     {
         _byId.Clear();
-        _hidden = 0;
+        (_hidden, _unnamedUnreachable) = (0, 0);
         if (_state.AsideFor is not null)
             _byId.Add((_state.Me.Record, _state.Blob));
         foreach (var block in _state.AsideFor is null ? _state.View.Blocks.AsEnumerable() : [])
@@ -105,9 +107,9 @@ internal sealed class Snapshots
             for (var slot = block.Live.Next(0); slot >= 0; slot = block.Live.Next(slot + 1))
             {
                 if (block.LastBlobAt(slot) is not { } blob)
-                    continue;
+                    _unnamedUnreachable += block[slot].Status == RecordStatus.Unreachable ? 1 : 0;
                 // Heard in the view until the keys that leave it out are in use, and shown to nobody from the operator's word on.
-                if (blob.Id != _state.Id && _state.Admission.IsRevoked(blob.Id))
+                else if (blob.Id != _state.Id && _state.Admission.IsRevoked(blob.Id))
                     _hidden++;
                 else
                     _byId.Add((block[slot], blob));
@@ -123,7 +125,7 @@ internal sealed class Snapshots
         for (var i = 0; i < _byId.Count; i++)
         {
             if (i + 1 < _byId.Count && _byId[i + 1].Blob.Id == _byId[i].Blob.Id)
-                _byId[i + 1] = NewerOf(_byId[i], _byId[i + 1]);
+                (_byId[i + 1], _hidden) = (NewerOf(_byId[i], _byId[i + 1]), _hidden + 1);
             else
                 members.Add(Show(_byId[i].Record, _byId[i].Blob, names));
         }
