@@ -43,6 +43,8 @@ public sealed class ScenarioRunTests
         var result = new ScenarioRun(ScenarioLibrary.Read(name) with { Nodes = 40 }, 1).Run(TestContext.Current.CancellationToken);
         AssertHeld(result);
         Assert.Equal(times, result.LeaderChanges);
+        // Not at once: who steps down has ended its lease by then. Nor does anybody wait for one to run out.
+        Assert.All(result.Awaited.Where(awaited => awaited.Name is "second" or "third"), awaited => Assert.InRange(awaited.Seconds!.Value, 0.01, 1));
     }
 
     /// <summary>In so many blocks of one member each views are compared at once and more often; otherwise this takes over two seconds.</summary>
