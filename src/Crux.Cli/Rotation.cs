@@ -34,7 +34,7 @@ internal static class Rotation
         if (isDone)
             return ExitCode.Ok;
         run.Warn(keys.Missing.Count > 0
-            ? $"Not done: these members don't hold generation {keys.Next} yet: {string.Join(", ", keys.Missing)}. It goes on by itself; to go on without them: crux key rotate --exclude NODE. Who misses a new secret so needs the new flock file, and a restart."
+            ? $"Not done: these members don't hold generation {keys.Next} yet: {string.Join(", ", keys.Missing)}. It goes on by itself; to go on without them: crux key rotate --exclude NODE. While the secret is being replaced, an excluded node needs the new flock file and a restart."
             : "Not done yet; it goes on by itself. See 'crux key show'.");
         return ExitCode.No;
     }

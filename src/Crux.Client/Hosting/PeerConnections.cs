@@ -19,7 +19,7 @@ internal sealed class PeerConnections : IDisposable
     /// <summary>Connections at once under one name from one node: many processes may have it, and one that goes wild must not have them all.</summary>
     public const int MaxPerCaller = 512;
 
-    // Half of the questions that may wait at a node. An answer takes up to a second, and the hold is half a minute: enough for callers on nine hundred nodes.
+    // Half of the questions that may wait at a node. An answer takes up to a second, and the hold is half a minute: by that reckoning, not by a measurement, enough for callers on nine hundred nodes.
     private const int MeetingsAtOnce = 32;
 
     private static readonly TimeSpan RemindingPause = TimeSpan.FromSeconds(1);

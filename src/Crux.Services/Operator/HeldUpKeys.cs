@@ -29,6 +29,6 @@ internal sealed class HeldUpKeys(IKeyDesk keys, TimeProvider time)
         var others = last.Needed - last.Holding - 1;
         return new("keys-held-up", true,
             $"Generation {last.Next} of the keys waits for {who}{(others > 0 ? $" and {others} more" : "")}. Meanwhile a node that was just revoked reads what members say, and a secret that was just replaced lets machines in.",
-            $"Run 'crux doctor' on that machine: its disk may be full. To go on without it: 'crux key rotate --exclude {who} --operator-key FILE'. Who misses a new secret so needs the new flock file, and a restart.");
+            $"Run 'crux doctor' on that machine: its disk may be full. To go on without it: 'crux key rotate --exclude {who} --operator-key FILE'. While the secret is being replaced, an excluded node needs the new flock file and a restart.");
     }
 }
