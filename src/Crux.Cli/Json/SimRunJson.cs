@@ -13,7 +13,7 @@ internal sealed record SimRunJson(
     double? FencedLeaderSeconds,
     SimAwaitedJson[] Awaited,
     SimSpreadJson ViewsPerNode,
-    int ViewChanges,
+    int? ViewChanges,
     int[] SettledSizes,
     int LeaderChanges,
     int EvictionsTrue,

@@ -280,7 +280,7 @@ internal sealed partial class Shard
         bytes = bytes[..flood.Bytes];
         node.Chance.Fill(bytes);
         if (flood.Forges && node.LastFrame.Length >= Flood.CopiedBytes)
-            node.LastFrame.AsSpan(0, Flood.CopiedBytes).CopyTo(bytes);
+            node.LastFrame.AsSpan(0, Math.Min(Flood.CopiedBytes, bytes.Length)).CopyTo(bytes);
         Arrive(node, -1, Payloads.Take(bytes));
         Push(node, Now + flood.Period, SimulatedEventKind.Garbage, node.Index, payload: which);
     }

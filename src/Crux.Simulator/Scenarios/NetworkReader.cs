@@ -7,6 +7,7 @@ namespace Crux.Simulator.Scenarios;
 internal static class NetworkReader
 {
     private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
+    private static readonly BurstLoss StandardBurst = new(TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(1)) { LongestBad = Longest };
 
     public static NetworkConditions Read(Section? section, NetworkConditions was)
     {
@@ -17,7 +18,7 @@ internal static class NetworkReader
             Latency = section.Span("latency", was.Latency, TimeSpan.Zero, Longest),
             Jitter = section.Span("jitter", was.Jitter, TimeSpan.Zero, Longest),
             Loss = section.Number("loss", was.Loss, 0, 1),
-            Burst = section.Has("burst") || was.Burst is null ? Burst(section.Object("burst")) : was.Burst,
+            Burst = section.Object("burst") is { } burst ? Burst(burst, was.Burst ?? StandardBurst) : was.Burst,
             Duplication = section.Number("duplication", was.Duplication, 0, 1),
             Reordering = section.Number("reordering", was.Reordering, 0, 1),
             HeldBack = section.Span("heldBack", was.HeldBack, TimeSpan.Zero, Longest),
@@ -31,20 +32,18 @@ internal static class NetworkReader
         return conditions;
     }
 
-    private static BurstLoss? Burst(Section? section)
+    private static BurstLoss Burst(Section section, BurstLoss was)
     {
-        if (section is null)
-            return null;
         var least = TimeSpan.FromMilliseconds(1);
         var burst = new BurstLoss(
-            section.Span("good", TimeSpan.FromSeconds(10), least, Longest),
-            section.Span("bad", TimeSpan.FromSeconds(1), least, Longest))
+            section.Span("good", was.Good, least, Longest),
+            section.Span("bad", was.Bad, least, Longest))
         {
-            LossInGood = section.Number("lossInGood", 0, 0, 1),
-            LossInBad = section.Number("lossInBad", 1, 0, 1),
-            LeastGood = section.Span("leastGood", TimeSpan.Zero, TimeSpan.Zero, Longest),
-            LongestBad = section.Span("longestBad", Longest, least, Longest),
-            PerLink = section.Choice("per", "node", "node", "link") == "link",
+            LossInGood = section.Number("lossInGood", was.LossInGood, 0, 1),
+            LossInBad = section.Number("lossInBad", was.LossInBad, 0, 1),
+            LeastGood = section.Span("leastGood", was.LeastGood, TimeSpan.Zero, Longest),
+            LongestBad = section.Span("longestBad", was.LongestBad, least, Longest),
+            PerLink = section.Choice("per", was.PerLink ? "link" : "node", "node", "link") == "link",
         };
         section.End();
         return burst;

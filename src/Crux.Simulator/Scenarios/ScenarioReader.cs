@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Crux.Machines.Flock;
 using Crux.Simulator.Disk;
 using Crux.Simulator.Scenarios.Reading;
@@ -63,6 +64,8 @@ public static class ScenarioReader
                 throw new ScenarioException(file, step.Line, $"This step is for {Seconds(step.At.Value)}, and one before it for {Seconds(latest)}: write them in their order.");
             latest = step.At ?? latest;
         }
+        if (scenario.Timeline.TakeWhile(step => step.Kind != StepKind.RotateKeys).FirstOrDefault(step => step is { Kind: StepKind.Await, Goal: Goal.NewKeys }) is { } early)
+            throw new ScenarioException(file, early.Line, "Nobody has ordered new keys by then: put a step 'rotateKeys' before this one.");
         return scenario;
 
         static string Seconds(TimeSpan at) => string.Create(CultureInfo.InvariantCulture, $"{at.TotalSeconds} s");
@@ -108,6 +111,8 @@ public static class ScenarioReader
                 section.Span("at", at, TimeSpan.Zero, Day),
                 section.Span("over", over, TimeSpan.Zero, Day));
             section.End();
+            if (Encoding.UTF8.GetByteCount(rack.Name) > MaxName)
+                throw section.Problem("name", $"A rack's name has at most {MaxName} bytes of UTF-8.");
             if (racks.Exists(it => it.Name == rack.Name))
                 throw section.Problem("name", $"Rack '{rack.Name}' stands twice.");
             racks.Add(rack);

@@ -47,6 +47,9 @@ public sealed record Step(StepKind Kind, int Line)
     /// <summary>What the network becomes.</summary>
     public NetworkConditions? Network { get; init; }
 
+    /// <summary>Whether it says nothing of the network's loss: then that is the scenario's, also where a flag has changed it.</summary>
+    public bool KeepsLoss { get; init; }
+
     /// <summary>What is waited for.</summary>
     public Goal Goal { get; init; }
 

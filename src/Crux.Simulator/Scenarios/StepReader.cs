@@ -53,7 +53,7 @@ internal static class StepReader
             Processing = section.Span("processing", TimeSpan.FromMilliseconds(10), TimeSpan.Zero, TimeSpan.FromSeconds(1)),
             For = section.OptionalSpan("for", Tick, Day),
         },
-        StepKind.Network => step with { Network = NetworkReader.Read(section.Object("network"), network) },
+        StepKind.Network => ReadNetwork(section.Object("network"), step, network),
         StepKind.ReuseAddress or StepKind.Move => step with { Over = section.Span("over", TimeSpan.Zero, TimeSpan.Zero, Day) },
         StepKind.Flood => step with
         {
@@ -64,6 +64,9 @@ internal static class StepReader
         },
         _ => step,
     };
+
+    private static Step ReadNetwork(Section? section, Step step, NetworkConditions network) =>
+        step with { Network = NetworkReader.Read(section, network), KeepsLoss = section?.Has("loss") != true };
 
     private static Step ReadLoss(Section section, Step step)
     {

@@ -48,12 +48,23 @@ public sealed class ScenarioReaderTests
     [InlineData(2, "leave out 'contacts'", "{ \"addresses\": \"ipv6\",\n\"contacts\": 5 }")]
     [InlineData(3, "A bloc has a name of", "{ \"flocks\": [ {\n\"name\": \"alpha\",\n\"bloc\": \"?\" } ] }")]
     [InlineData(2, "A flock has a name of", "{ \"flocks\": [ {\n\"name\": \"?\",\n\"bloc\": \"lab\" } ] }")]
+    [InlineData(2, "half of a character", "{\n\"about\": \"\\ud83d\" }")]
+    [InlineData(2, "half of a character", "{\n\"\\ud83d\": 1 }")]
+    [InlineData(1, "at most 64 bytes", "{ \"racks\": [ { \"name\": \"äääääääääääääääääääääääääääääääää\" } ] }")]
+    [InlineData(2, "put a step 'rotateKeys' before", "{ \"timeline\": [\n{ \"do\": \"await\", \"what\": \"newKeys\" }, { \"do\": \"rotateKeys\" } ] }")]
     [InlineData(1, "beat period", "{ \"rules\": { \"beatPeriod\": \"50s\" } }")]
     public void A_mistake_comes_with_its_line_and_what_would_be_right(int line, string lesson, string text)
     {
         var problem = Assert.Throws<ScenarioException>(() => Read(text));
         Assert.StartsWith($"mine.json:{line}: ", problem.Message, StringComparison.Ordinal);
         Assert.Contains(lesson, problem.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void What_a_step_does_not_say_of_bursts_is_as_at_the_top()
+    {
+        var scenario = Read("""{ "network": { "burst": { "good": "3s", "per": "link" } }, "timeline": [{ "do": "network", "network": { "burst": { "bad": "2s" } } }] }""");
+        Assert.Equal(scenario.Network.Burst! with { Bad = TimeSpan.FromSeconds(2) }, scenario.Timeline[0].Network!.Burst);
     }
 
     [Fact]

@@ -70,7 +70,8 @@ internal sealed record JsonPart(JsonTokenType Kind, string Text, int Line, IRead
             case JsonTokenType.StartObject:
                 while (reader.Read() && reader.TokenType != JsonTokenType.EndObject)
                 {
-                    var (key, at) = (reader.GetString()!, lines.At((int)reader.TokenStartIndex));
+                    var at = lines.At((int)reader.TokenStartIndex);
+                    var key = TextOf(file, at, ref reader);
                     if (keys.Exists(it => it.Key == key))
                         throw new ScenarioException(file, at, $"'{key}' stands twice.");
                     reader.Read();
@@ -78,9 +79,21 @@ internal sealed record JsonPart(JsonTokenType Kind, string Text, int Line, IRead
                 }
                 return new JsonPart(kind, "", line, items, keys);
             case JsonTokenType.String:
-                return new JsonPart(kind, reader.GetString()!, line, items, keys);
+                return new JsonPart(kind, TextOf(file, line, ref reader), line, items, keys);
             default:
                 return new JsonPart(kind, Encoding.UTF8.GetString(reader.ValueSpan), line, items, keys);
+        }
+    }
+
+    private static string TextOf(string file, int line, ref Utf8JsonReader reader)
+    {
+        try
+        {
+            return reader.GetString()!;
+        }
+        catch (InvalidOperationException)
+        {
+            throw new ScenarioException(file, line, @"A \u stands for half of a character here, and the other half is missing.");
         }
     }
 

@@ -17,7 +17,7 @@ internal sealed class Chronicle(FlockSimulation world)
     private readonly SortedDictionary<int, NodeId> _leaders = [];
     private ulong[] _views = [];
     private int[] _viewsSeen = [];
-    private int[] _viewsBefore = [];
+    private int[]? _viewsBefore;
     private int _stride = 1;
     private int _glances;
     private bool _wasWhole;
@@ -43,10 +43,18 @@ internal sealed class Chronicle(FlockSimulation world)
 
     public Spread ViewsPerNode => Spread.Of(_viewsSeen.Take(world.Count).Select(count => (double)count));
 
-    public int ViewChangesSinceMark => _viewsSeen.Select((count, node) => count - (node < _viewsBefore.Length ? _viewsBefore[node] : count)).DefaultIfEmpty(0).Max();
+    public bool IsMarked => _viewsBefore is not null;
+
+    /// <summary>The most of any node that was there at the mark; null where there was none.</summary>
+    public int? ViewChangesSinceMark => _viewsBefore?.Select((before, node) => _viewsSeen[node] - before).DefaultIfEmpty(0).Max();
 
     /// <summary>From here on views are counted anew for <see cref="ViewChangesSinceMark"/>.</summary>
-    public void Mark() => _viewsBefore = [.. _viewsSeen];
+    public void Mark()
+    {
+        // The world may not have been looked at yet.
+        CountViews();
+        _viewsBefore = [.. _viewsSeen];
+    }
 
     public void Tell(string what)
     {

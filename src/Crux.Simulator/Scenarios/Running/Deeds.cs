@@ -5,8 +5,7 @@ using Crux.Machines.Flock;
 namespace Crux.Simulator.Scenarios.Running;
 
 /// <summary>Does to the world what steps say, and undoes what was meant for a while.</summary>
-/// <param name="hasRacks">Whether there is more than one rack.</param>
-internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRandom random, Chronicle chronicle, Operator boss, bool hasRacks)
+internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRandom random, Chronicle chronicle, Operator boss, ScenarioFile scenario)
 {
     private const int MostNamed = 5;
 
@@ -14,6 +13,9 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
     private static readonly TimeSpan RetirementGrain = TimeSpan.FromMilliseconds(1);
 
     private readonly PriorityQueue<Action, (TimeSpan At, int Order)> _ends = new();
+
+    /// <summary>The last steps that gave each node a loss, and a hunger: the end of an earlier one does not end them.</summary>
+    private readonly Dictionary<int, Step> _losses = [], _hungers = [];
     private int _order;
 
     /// <summary>What could not be done, and so fails the run.</summary>
@@ -25,6 +27,9 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
     /// <summary>When the next deed that lasts ends.</summary>
     public TimeSpan EndsAt => _ends.TryPeek(out _, out var first) ? first.At : TimeSpan.MaxValue;
 
+    /// <summary>When the last fault is over that was meant for a while.</summary>
+    public TimeSpan LastUntil { get; private set; }
+
     public void EndDue()
     {
         while (EndsAt <= world.Now)
@@ -33,16 +38,17 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
 
     public void Do(Step step)
     {
-        var nodes = step.Kind is StepKind.Heal or StepKind.Network or StepKind.CrossWire ? [] : picker.Pick(step);
+        var isForAll = step.Kind is StepKind.Heal or StepKind.Network or StepKind.CrossWire;
+        var nodes = isForAll ? [] : picker.Pick(step);
         chronicle.Tell(Describe(step, nodes));
-        if (nodes.Count == 0 && step.Kind is not (StepKind.Heal or StepKind.Network or StepKind.CrossWire))
-            Refused.Add(string.Create(CultureInfo.InvariantCulture, $"line {step.Line}: there was no node to do this to{(world.Now == TimeSpan.Zero && step.Kind != StepKind.PowerOn ? ", for none runs yet: await something first" : "")}"));
-        else if (step.Nodes is { Kind: NodePickKind.Some, Count: var asked } && nodes.Count < asked)
-            Refused.Add(string.Create(CultureInfo.InvariantCulture, $"line {step.Line}: this is for {asked} nodes, and there were {nodes.Count}"));
+        if (!isForAll && IdleSteps.FindProblem(step, nodes, world) is { } problem)
+            Refuse(step, problem);
+        if (world.Now + step.For is { } until && until > LastUntil)
+            LastUntil = until;
         switch (step.Kind)
         {
             case StepKind.Network:
-                world.Network = step.Network!;
+                world.Network = step.KeepsLoss ? step.Network! with { Loss = scenario.Network.Loss } : step.Network!;
                 break;
             case StepKind.Heal:
                 world.Heal();
@@ -78,31 +84,35 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
                 break;
             case StepKind.StepDown:
                 if (!world.IsRunning(node) || !world.StepDown(node))
-                    Refused.Add(string.Create(CultureInfo.InvariantCulture, $"line {step.Line}: node{node} did not step down: only an elected leader does, whose voters are settled and another of them here, and once in twenty minutes"));
+                    Refuse(step, $"node{node} did not step down: only an elected leader does, whose voters are settled and another of them here, and once in twenty minutes");
                 break;
             case StepKind.Pause when world.IsRunning(node):
                 world.Pause(node, step.For!.Value);
                 break;
             case StepKind.Loss:
+                _losses[node] = step;
+                world.SetFlipFlop(node, false);
                 world.SetLoss(node, step.Inbound, step.Outbound);
-                EndAfter(step.For, () => world.SetLoss(node, 0, 0));
+                EndAfter(step.For, _losses, node, () => world.SetLoss(node, 0, 0));
                 break;
             case StepKind.FlipFlop:
+                _losses[node] = step;
                 FlipFlop(node, step.Period, step.For is { } span ? world.Now + span : TimeSpan.MaxValue, deaf: true);
                 break;
             case StepKind.ClockRate:
                 world.SetClockRate(node, random.Next((2 * step.Ppm) + 1) - step.Ppm);
                 break;
             case StepKind.Starve:
+                _hungers[node] = step;
                 world.Starve(node, step.Processing);
-                EndAfter(step.For, () => world.Starve(node, TimeSpan.Zero));
+                EndAfter(step.For, _hungers, node, () => world.Starve(node, TimeSpan.Zero));
                 break;
             case StepKind.Flood:
                 world.StartFlood(node, step.PerSecond, step.For!.Value, step.Bytes, step.Forged);
                 break;
             case StepKind.RotateKeys or StepKind.Refound:
                 if (boss.Give(step.Kind, node) is { } problem)
-                    Refused.Add(string.Create(CultureInfo.InvariantCulture, $"line {step.Line}: node{node} took no order: {problem}"));
+                    Refuse(step, $"node{node} took no order: {problem}");
                 break;
             default:
                 Replace(step, node);
@@ -158,7 +168,7 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
         var added = world.Nodes[world.AddNode(address, like.Credentials, keyOf)];
         (added.Wire, added.Flock) = (like.Wire, like.Flock);
         // Machines tell of their rack, so it is part of a history: where there is but one, newcomers have always come without.
-        if (hasRacks)
+        if (scenario.Racks.Count > 1)
             added.Rack = like.Rack;
         return added.Index;
     }
@@ -178,7 +188,17 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
         world.SetFlipFlop(node, !isOver);
         world.SetLoss(node, deaf && !isOver ? 1 : 0, 0);
         if (!isOver)
-            EndAfter(period, () => FlipFlop(node, period, until, !deaf));
+            EndAfter(until - world.Now < period ? until - world.Now : period, _losses, node, () => FlipFlop(node, period, until, !deaf));
+    }
+
+    private void EndAfter(TimeSpan? span, Dictionary<int, Step> latest, int node, Action end)
+    {
+        var step = latest[node];
+        EndAfter(span, () =>
+        {
+            if (ReferenceEquals(latest[node], step))
+                end();
+        });
     }
 
     private void EndAfter(TimeSpan? span, Action end)
@@ -186,6 +206,8 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
         if (span is { } it)
             _ends.Enqueue(end, (world.Now + it, _order++));
     }
+
+    private void Refuse(Step step, string why) => Refused.Add(string.Create(CultureInfo.InvariantCulture, $"line {step.Line}: {why}"));
 
     private static string Describe(Step step, IReadOnlyList<int> nodes)
     {

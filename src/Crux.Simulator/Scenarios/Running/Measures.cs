@@ -49,9 +49,9 @@ internal sealed class Measures(FlockSimulation world, bool hasColdStart)
     public void End(TimeSpan lastBoot, TimeSpan? fullSince, TimeSpan? leaderSince, TimeSpan? fencedSince)
     {
         IsOver = true;
-        FullView = hasColdStart ? Since(lastBoot, fullSince) : null;
-        Leader = hasColdStart ? Since(lastBoot, leaderSince) : null;
-        Fenced = hasColdStart ? Since(lastBoot, fencedSince) : null;
+        // What those came to who were on before the others is no figure of the start.
+        if (hasColdStart && world.Now >= lastBoot)
+            (FullView, Leader, Fenced) = (Since(lastBoot, fullSince), Since(lastBoot, leaderSince), Since(lastBoot, fencedSince));
         if (_steadyAt is { } from && world.Now - from >= LeastSteady)
             Steady = Figures(_steadyFrom, world.Now - from, (world.Now - from).TotalSeconds);
     }

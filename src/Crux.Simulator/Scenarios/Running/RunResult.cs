@@ -35,8 +35,8 @@ public sealed record RunResult
     /// <summary>Different views each node went through, looked at every 10 ms.</summary>
     public Spread ViewsPerNode { get; init; } = Spread.None;
 
-    /// <summary>Most views that any node went through after the first disturbance.</summary>
-    public int ViewChanges { get; init; }
+    /// <summary>Most views that any node went through after the first disturbance, or else the first rest; null where neither came.</summary>
+    public int? ViewChanges { get; init; }
 
     /// <summary>Sizes that nodes reported as settled.</summary>
     public IReadOnlyList<int> SettledSizes { get; init; } = [];

@@ -41,7 +41,6 @@ public sealed class ScenarioRun
     private (long Version, string? What) _unrest = (-1, null);
     private bool _blamed;
     private bool _disturbed;
-    private bool _isCounting;
 
     /// <summary>A run that has not begun.</summary>
     /// <param name="scenario">What to run.</param>
@@ -58,7 +57,7 @@ public sealed class ScenarioRun
         _measures = new Measures(_world, hasColdStart: !scenario.StartsSettled);
         (_operator, _keys) = (new Operator(_world, scenario), new KeyWatch(_world));
         _leases = new LeaseWatch(_world, scenario.RestWithin);
-        _deeds = new Deeds(_world, new NodePicker(_world, scenario, _random), _random, _chronicle, _operator, hasRacks: scenario.Racks.Count > 1);
+        _deeds = new Deeds(_world, new NodePicker(_world, scenario, _random), _random, _chronicle, _operator, scenario);
     }
 
     /// <summary>Hears the virtual time and how many of how many nodes have the full view, some times a second of virtual time.</summary>
@@ -73,6 +72,9 @@ public sealed class ScenarioRun
 
     internal FlockSimulation World => _world;
 
+    // Of no nodes everything is true.
+    private string? Emptiness => _world.Rest.Parts().Count == 0 ? "no node runs but outcasts" : null;
+
     /// <summary>Runs it to its end.</summary>
     /// <exception cref="OperationCanceledException">The caller gave up.</exception>
     public RunResult Run(CancellationToken cancellationToken = default)
@@ -83,15 +85,14 @@ public sealed class ScenarioRun
             {
                 foreach (var step in _scenario.Timeline)
                     Do(step, cancellationToken);
-                var end = TimeSpan.FromTicks(Math.Max(_world.Now.Ticks, _lastBoot.Ticks)) + _scenario.RunOn;
-                Advance(end, cancellationToken);
+                Advance(new[] { _world.Now, _lastBoot, _deeds.LastUntil }.Max() + _scenario.RunOn, cancellationToken);
             }
             catch (SimulationException broken)
             {
                 return Conclude([.. _world.Breaches, new Breach(Invariant.Sound, _world.Now, broken.Message)]);
             }
             EndPhase();
-            if (_scenario.Expect.Rest && _world.Unrest(evenInDoubt: true) is { } unrest)
+            if (_scenario.Expect.Rest && (Emptiness ?? _world.Unrest(evenInDoubt: true)) is { } unrest)
                 _failures.Add($"rest: at the end {unrest}");
             return Conclude(_world.Breaches);
         }
@@ -109,10 +110,14 @@ public sealed class ScenarioRun
         }
         if (!step.Disturbs)
             return;
-        if (EndPhase())
+        EndPhase();
+        // What is done before any machine runs is part of the world that they start in.
+        if (!_disturbed && (_world.Now > TimeSpan.Zero || _scenario.StartsSettled))
+        {
+            _disturbed = true;
             _chronicle.Mark();
+        }
         _deeds.Do(step);
-        _disturbed |= _world.Now > TimeSpan.Zero;
         if (step.Kind is StepKind.PowerOn or StepKind.ReuseAddress or StepKind.Move or StepKind.Clone or StepKind.DuplicateAddress)
             _lastBoot = TimeSpan.FromTicks(Math.Max(_lastBoot.Ticks, _world.Now.Ticks + step.Over.Ticks));
         (_disturbedAt, _blamed) = (TimeSpan.FromTicks(Math.Max(_world.Now.Ticks + step.Over.Ticks, _lastBoot.Ticks)), false);
@@ -147,7 +152,7 @@ public sealed class ScenarioRun
         _chronicle.Tell(took is null ? $"not {step.Name} in time: {missing}" : string.Create(CultureInfo.InvariantCulture, $"{step.Name} after {took:0.00} s"));
     }
 
-    private string? Missing(Goal goal) => goal switch
+    private string? Missing(Goal goal) => Emptiness ?? goal switch
     {
         Goal.FullView => _chronicle.FullSince is null ? "views differ" : null,
         Goal.Names => _chronicle.FullSince is null ? "views differ" : _world.Nodes.Count(node => node.IsRunning && node.Machine!.NamelessCount > 0) is > 0 and var some ? $"{some} nodes lack names" : null,
@@ -185,11 +190,8 @@ public sealed class ScenarioRun
         if (!_disturbed && _world.Now >= _lastBoot && _world.Now > TimeSpan.Zero)
             _measures.Look(() => _chronicle.FullSince is not null && (_world.Unrest() is null || HasAgreedFor(AgreedEnough)));
         // Where nothing is done to the world, it is from its first rest on that views must not change.
-        if (_measures.HasRested && !_isCounting)
-        {
-            _isCounting = true;
+        if (_measures.HasRested && !_chronicle.IsMarked)
             _chronicle.Mark();
-        }
         if (_blamed || _world.Now - _disturbedAt < _scenario.RestWithin || Unrest() is not { } unrest || WasSomebodyDisturbed())
             return;
         _blamed = true;
@@ -208,13 +210,11 @@ public sealed class ScenarioRun
 
     private bool HasAgreedFor(TimeSpan span) => _chronicle.FullSince is { } full && _chronicle.LeaderSince is { } led && _world.Now - (full > led ? full : led) >= span;
 
-    // Start-up and rest are measured up to the first disturbance. True where this is it.
-    private bool EndPhase()
+    // Start-up and rest are measured up to the first disturbance.
+    private void EndPhase()
     {
-        if (_disturbed || _measures.IsOver)
-            return false;
-        _measures.End(_lastBoot, _chronicle.FullSince, _chronicle.LeaderSince, _chronicle.FencedSince);
-        return true;
+        if (!_measures.IsOver)
+            _measures.End(_lastBoot, _chronicle.FullSince, _chronicle.LeaderSince, _chronicle.FencedSince);
     }
 
     private RunResult Conclude(IReadOnlyList<Breach> breaches)

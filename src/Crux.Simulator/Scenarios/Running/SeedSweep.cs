@@ -52,8 +52,13 @@ public static class SeedSweep
             ("events", run => run.Events),
             ("wallSeconds", run => run.WallSeconds),
         };
-        foreach (var name in runs.SelectMany(run => run.Awaited.Select(it => it.Name)).Distinct().ToList())
-            figures.Add(($"awaited.{name}", run => run.Awaited.Where(it => it.Name == name).Select(it => it.Seconds).FirstOrDefault()));
+        // All wait for the same things in the same order, unless one broke off.
+        var names = runs.Select(run => run.Awaited).MaxBy(awaited => awaited.Count)?.Select(it => it.Name).ToList() ?? [];
+        foreach (var (place, name) in names.Index())
+        {
+            var nth = names.Take(place + 1).Count(it => it == name);
+            figures.Add((nth == 1 ? $"awaited.{name}" : FormattableString.Invariant($"awaited.{name}#{nth}"), run => run.Awaited.ElementAtOrDefault(place)?.Seconds));
+        }
         return [.. figures.Select(figure => Of(figure.Name, runs.Select(figure.Of))).OfType<Figure>()];
     }
 

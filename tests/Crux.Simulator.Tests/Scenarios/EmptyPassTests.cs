@@ -1,0 +1,80 @@
+using System.Text;
+using Crux.Simulator.Scenarios;
+using Crux.Simulator.Scenarios.Running;
+
+namespace Crux.Simulator.Tests.Scenarios;
+
+/// <summary>Each of these files once held without having shown anything, or ran another story than it tells.</summary>
+public sealed class EmptyPassTests
+{
+    [Theory]
+    [InlineData("for none runs yet", """{ "do": "crash", "nodes": [3] }""")]
+    [InlineData("for none runs yet", """{ "do": "pause", "nodes": "all" }""")]
+    [InlineData("node3 does not run", """{ "do": "await" }, { "do": "crash", "nodes": [3] }, { "do": "leave", "nodes": [2, 3] }""")]
+    [InlineData("there was no node", """{ "do": "await" }, { "do": "powerOn", "nodes": "all" }""")]
+    [InlineData("nobody to cut them off from", """{ "do": "await" }, { "do": "partition", "nodes": "first:6" }""")]
+    [InlineData("this is for 7 nodes, and there were 6", """{ "do": "await" }, { "do": "starve", "nodes": "first:7" }""")]
+    [InlineData("not rest within 1 s: no node runs but outcasts", """{ "do": "await" }, { "do": "loss", "nodes": "all", "inbound": 0.6 }, { "do": "await", "within": "1s" }""")]
+    [InlineData("at the end no node runs", """{ "do": "await" }, { "do": "crash", "nodes": "all" }""")]
+    public void A_step_that_does_nothing_or_a_goal_that_is_about_nobody_fails_the_run(string lesson, string timeline) =>
+        Assert.Contains(Run($$"""{ "nodes": 6, "runOn": "1s", "timeline": [{{timeline}}] }""").Failures, failure => failure.Contains(lesson, StringComparison.Ordinal));
+
+    [Theory]
+    [InlineData(1, """{ "nodes": 8, "start": "settled", "timeline": [{ "do": "crash" }, { "do": "await" }] }""")]
+    [InlineData(0, """{ "nodes": 8, "start": "settled", "timeline": [{ "do": "clockRate" }, { "do": "await" }] }""")]
+    [InlineData(1, """{ "nodes": 8, "timeline": [{ "do": "clockRate" }, { "do": "await" }, { "do": "crash" }, { "do": "await" }] }""")]
+    [InlineData(null, """{ "nodes": 8, "runOn": "0s", "network": { "loss": 1 } }""")]
+    public void Views_are_counted_from_the_first_fault_among_running_nodes_or_not_at_all(int? changes, string text) => Assert.Equal(changes, Run(text).ViewChanges);
+
+    [Fact]
+    public void A_start_that_is_disturbed_before_its_last_boot_has_no_figures()
+    {
+        var result = Run("""{ "nodes": 8, "racks": [{ "name": "a" }, { "name": "b", "at": "30s" }], "timeline": [{ "do": "crash", "at": "20s" }], "expect": { "fullView": "1h" } }""");
+        Assert.Equal((null, null, null), (result.FullViewSeconds, result.ProvisionalLeaderSeconds, result.FencedLeaderSeconds));
+        Assert.False(result.Ok);
+    }
+
+    [Fact]
+    public void A_run_goes_on_until_who_was_halted_is_back()
+    {
+        var result = Run("""{ "nodes": 6, "start": "settled", "timeline": [{ "do": "await" }, { "do": "pause", "nodes": "leader", "at": "5s" }] }""");
+        Assert.Equal((35, 6, true), (result.VirtualSeconds, result.Convergence[^1].Full, result.Ok));
+    }
+
+    [Theory]
+    [InlineData(0.2, """{ "do": "loss", "nodes": [3], "inbound": 0.1, "for": "2s" }, { "do": "loss", "nodes": [3], "inbound": 0.2, "after": "1s" }""")]
+    [InlineData(0.2, """{ "do": "flipFlop", "nodes": [3], "period": "2s" }, { "do": "loss", "nodes": [3], "inbound": 0.2, "after": "1s" }""")]
+    [InlineData(0.0, """{ "do": "flipFlop", "nodes": [3], "for": "1s" }""")]
+    public void A_fault_lasts_as_long_as_its_own_step_says(double loss, string timeline)
+    {
+        var run = new ScenarioRun(Read($$"""{ "nodes": 6, "start": "settled", "runOn": "3s", "timeline": [{{timeline}}] }"""), 1);
+        run.Run(TestContext.Current.CancellationToken);
+        Assert.Equal((loss, false), (run.World.Nodes[3].LossIn, run.World.Nodes[3].IsOutcast));
+    }
+
+    [Theory, InlineData(0.3, "\"latency\": \"5ms\""), InlineData(0.1, "\"loss\": 0.1")]
+    public void The_loss_of_a_flag_outlasts_a_step_that_says_nothing_of_loss(double loss, string change)
+    {
+        var file = Read($$"""{ "nodes": 3, "runOn": "0s", "timeline": [{ "do": "network", "network": { {{change}} } }] }""");
+        var run = new ScenarioRun(file with { Network = file.Network with { Loss = 0.3 } }, 1);
+        run.Run(TestContext.Current.CancellationToken);
+        Assert.Equal(loss, run.World.Network.Loss);
+    }
+
+    [Fact]
+    public void Each_of_two_waits_of_one_name_is_a_figure()
+    {
+        var result = Run("""{ "nodes": 6, "timeline": [{ "do": "await" }, { "do": "crash" }, { "do": "await" }] }""");
+        Assert.Equal(
+            [("awaited.rest", result.Awaited[0].Seconds!.Value), ("awaited.rest#2", result.Awaited[1].Seconds!.Value)],
+            SeedSweep.FiguresOf([result]).TakeLast(2).Select(figure => (figure.Name, figure.Worst)));
+    }
+
+    [Fact]
+    public void Forged_datagrams_that_are_shorter_than_a_header_are_no_fault_of_the_flock() =>
+        Assert.Empty(Run("""{ "nodes": 3, "timeline": [{ "do": "await" }, { "do": "flood", "forged": true, "bytes": 4, "perSecond": 10, "for": "1s" }] }""").Violations);
+
+    private static ScenarioFile Read(string text) => ScenarioReader.Read("mine.json", Encoding.UTF8.GetBytes(text));
+
+    private static RunResult Run(string text) => new ScenarioRun(Read(text), 5).Run(TestContext.Current.CancellationToken);
+}
