@@ -51,4 +51,11 @@ internal sealed class RuleSheet
         (node.Taken, node.Unheard) = (order.Sequence, reply.Unheard);
         return (order, after);
     }
+
+    /// <summary>After a change: says so where it went over rules that were missing.</summary>
+    public void WarnOfLost(CommandRun run)
+    {
+        if (Reply.Missing)
+            run.Warn("There were newer rules, and no member that answers has them. They are lost, and this was made from those before: look whether something is missing with 'crux trust rules'.");
+    }
 }

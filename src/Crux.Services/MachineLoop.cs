@@ -30,7 +30,12 @@ internal sealed class MachineLoop : IAsyncDisposable
     /// <summary>Ends with the loop; faults where the machine threw, or what feeds it, which is a broken invariant.</summary>
     public Task Completion => _running;
 
-    public void Start() => _running = Task.Run(RunAsync);
+    public void Start()
+    {
+        // A machine may have something to do before anybody tells it anything.
+        TryPost(static _ => { });
+        _running = Task.Run(RunAsync);
+    }
 
     /// <summary>Has <paramref name="input"/> run by the loop. It fails with <see cref="ChannelClosedException"/> once the loop has ended.</summary>
     public ValueTask PostAsync(Action<Instant> input, CancellationToken cancellationToken) => _inbox.Writer.WriteAsync(input, cancellationToken);

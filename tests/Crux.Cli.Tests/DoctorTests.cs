@@ -278,6 +278,17 @@ public sealed class DoctorTests
         Assert.Contains("! /var/lib/crux/keys can't be written: no space. See 'crux doctor'.", (await node.RunAsync("status")).Out, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true, null, "(rules-missing)", "services that start here answer nobody")]
+    [InlineData(false, "no space.", "(not-written)", "not on this node's disk: no space.")]
+    public async Task Rules_that_a_node_or_its_disk_lacks_are_told_of(bool isMissing, string? notKept, string code, string warning)
+    {
+        await using var node = await StaticNode.StartAsync();
+        node.Trust!.Board.Show(new(null, isMissing, notKept));
+        Assert.Contains(code, (await node.RunAsync("doctor")).Out, StringComparison.Ordinal);
+        Assert.Contains(warning, (await node.RunAsync("status")).Out, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Unread_datagrams_of_long_ago_are_no_sign()
     {

@@ -69,10 +69,17 @@ public sealed class TrustTests
         Assert.Contains("the root key may go over them after a minute", early.Error, StringComparison.Ordinal);
         node.Time.Advance(TrustMachine.LostAfter);
         var made = await node.RunAsync(command);
+        Assert.Equal(ExitCode.Refused, made.Code);
+        node.View.Change(view => view with { Members = [view.Find(view.Self)!] });
+        for (var tries = 0; tries < 10 && made.Code == ExitCode.Refused; tries++)
+        {
+            node.Time.Advance(TrustMachine.LostAfter);
+            made = await node.RunAsync(command);
+        }
 
         Assert.Equal(ExitCode.Ok, made.Code);
-        Assert.Contains("no member has them any more", made.Out, StringComparison.Ordinal);
-        Assert.DoesNotContain("no member has them any more", (await node.RunAsync("trust", "deny", "web", "galumph2", "Table", "--operator-key", node.KeyPath)).Out, StringComparison.Ordinal);
+        Assert.Contains("no member that answers has them", made.Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("no member that answers has them", (await node.RunAsync("trust", "deny", "web", "galumph2", "Table", "--operator-key", node.KeyPath)).Out, StringComparison.Ordinal);
     }
 
     [Fact]

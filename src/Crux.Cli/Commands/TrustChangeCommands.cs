@@ -94,8 +94,7 @@ internal static class TrustChangeCommands
                         terminal.Out.WriteLine(change.ToString());
                     terminal.Out.WriteLine($"Revision {after.Revision}, order {order.Sequence}; {node.Spread}.");
                 });
-            if (sheet.Reply.Missing)
-                run.Warn("There were newer rules, and no member has them any more. They are lost, and this was made from those before: look whether something is missing with 'crux trust rules'.");
+            sheet.WarnOfLost(run);
             TrustTargets.TellOfModes(run, sheet.Set, after, wanted);
             foreach (var unknown in await TrustTargets.UnknownAsync(node, sheet.Group, TrustTargets.Named(wanted), stop))
                 run.Warn($"Nothing called '{unknown}' is registered now. If that was a slip, take it back: 'crux trust rules', then 'crux trust drop ID' or 'crux trust mode unset NAME'. See 'crux services' for what there is.");

@@ -192,6 +192,7 @@ internal static class TrustSeenCommands
                     terminal.Out.WriteLine($"+ {rule}");
                 terminal.Out.WriteLine($"Revision {after.Revision}, order {order.Sequence}; {node.Spread}.");
             });
+        sheet.WarnOfLost(run);
         TrustTargets.TellOfModes(run, sheet.Set, after, changes);
         return ExitCode.Ok;
     }

@@ -22,11 +22,16 @@ public sealed class TrustMachine
     /// <summary>How long a set may be missing in a flock with a leader before the root key may go over it: what any member has is everywhere within seconds.</summary>
     public static readonly TimeSpan LostAfter = TimeSpan.FromMinutes(1);
 
+    /// <summary>Answers without the set that must have come before anybody goes over it: silence says nothing of what others have.</summary>
+    public const int LostAfterAnswers = 3;
+
     private readonly INodeSigner _signer;
     private readonly SeededRandom _random;
     private readonly List<SignedRules> _offers = [];
     private OperatorOrder? _wanted;
     private Instant _missingSince;
+    private int _answersWithout;
+    private bool _othersHaveOlder;
     private bool _isAsking;
     private TimeSpan _pause = FirstPause;
 
@@ -57,8 +62,11 @@ public sealed class TrustMachine
         ArgumentNullException.ThrowIfNull(roster);
         if (Current?.Order.Id == rules.Order.Id)
             return null;
+        // What is made here is made from no rules at all, and would wipe out theirs.
+        if (_wanted is not null && Current is null && _othersHaveOlder)
+            return "This node has none of the flock's rules, and other members have some: give the command on one of those. 'crux trust rules' shows what a node has.";
         if (_wanted is { } wanted && !MayGoOver(now, wanted, rules.Order, roster))
-            return "There are newer rules, and this node doesn't have them yet. Give the command again in a moment, or on another node. Where no node has them, the root key may go over them after a minute.";
+            return "There are newer rules, and this node doesn't have them yet. Give the command again in a moment, or on another node. Where other members answer and none has them, the root key may go over them after a minute.";
         if (RuleOrder.BriefOf(Current?.Rules ?? RuleSet.Empty) != rules.Terms.Before)
             return "The rules have been changed since you looked. Give the command again.";
         if (_offers.Count == MaxOffers)
@@ -79,8 +87,21 @@ public sealed class TrustMachine
             Adopt(rules, outbox);
             return;
         }
-        (_wanted, _missingSince, _pause) = (order, now, FirstPause);
+        (_wanted, _missingSince, _pause, _answersWithout, _othersHaveOlder) = (order, now, FirstPause, 0, false);
         NextDeadline = now + _random.Next(FirstPause);
+    }
+
+    /// <summary>Takes the orders that the node had before it was started.</summary>
+    public void Recall(Instant now, IEnumerable<OperatorOrder> orders, TrustOutbox outbox)
+    {
+        ArgumentNullException.ThrowIfNull(orders);
+        ArgumentNullException.ThrowIfNull(outbox);
+        var hadNone = Current is null;
+        foreach (var order in orders)
+            Learn(now, order, outbox);
+        // Its first orders may give the rules of long ago, which forbid less than what it has lost.
+        if (hadNone && _wanted is not null)
+            (Current, outbox.Adopted) = (null, null);
     }
 
     /// <summary>This node is of the flock with this uuid from now on: what the operator said to the one that it came from holds no more.</summary>
@@ -107,6 +128,8 @@ public sealed class TrustMachine
         // What is missing on this side of a partition is no more lost than the other side is.
         if (!isWhole)
             _missingSince = now;
+        else if (others.Count == 0)
+            _answersWithout = LostAfterAnswers;
         if (_isAsking || others.Count == 0)
         {
             NextDeadline = now + LongestPause;
@@ -117,7 +140,10 @@ public sealed class TrustMachine
         NextDeadline = now + LongestPause;
     }
 
-    /// <summary>Takes what a member that was asked answered: empty where it has nothing, or none came.</summary>
+    /// <summary>The member that was asked gave no answer: another one is asked, after a pause.</summary>
+    public void Unanswered(Instant now) => Rest(now);
+
+    /// <summary>Takes what a member that was asked answered: empty where it has nothing.</summary>
     /// <param name="now">The owner's clock.</param>
     /// <param name="bytes">What it sent.</param>
     /// <param name="flock">Whose orders count.</param>
@@ -127,15 +153,16 @@ public sealed class TrustMachine
     {
         ArgumentNullException.ThrowIfNull(flock);
         ArgumentNullException.ThrowIfNull(outbox);
-        _isAsking = false;
+        Rest(now);
         if (_wanted is null)
             return true;
-        NextDeadline = now + (_pause / 2) + _random.Next(_pause);
-        _pause = TimeSpan.FromTicks(Math.Min(2 * _pause.Ticks, LongestPause.Ticks));
+        // Both count only where the set is still wanted after this.
+        _answersWithout++;
         if (bytes.IsEmpty)
             return true;
         if (!SignedRules.TryRead(bytes, out var rules) || !IsOf(rules.Order, flock))
             return false;
+        _othersHaveOlder = true;
         // The flock has judged the very order that is wanted, and more may be known of operators where another comes from than here.
         if (rules.Order.Digest != _wanted.Digest)
         {
@@ -167,7 +194,17 @@ public sealed class TrustMachine
 
     // What an operator named last before it was taken back may be nowhere, and so may what a node had alone that is no more.
     private bool MayGoOver(Instant now, OperatorOrder wanted, OperatorOrder order, OperatorRoster roster) =>
-        roster.RoleOf(wanted) < OperatorRole.Trust || (roster.RoleOf(order) == OperatorRole.Root && now - _missingSince >= LostAfter);
+        _answersWithout >= LostAfterAnswers
+        && (roster.RoleOf(wanted) < OperatorRole.Trust || (roster.RoleOf(order) == OperatorRole.Root && now - _missingSince >= LostAfter));
+
+    private void Rest(Instant now)
+    {
+        _isAsking = false;
+        if (_wanted is null)
+            return;
+        NextDeadline = now + (_pause / 2) + _random.Next(_pause);
+        _pause = TimeSpan.FromTicks(Math.Min(2 * _pause.Ticks, LongestPause.Ticks));
+    }
 
     private RuleSet? Find(RuleOrder terms)
     {

@@ -92,5 +92,5 @@ public sealed class FileGroupStore : IGroupStore
     }
 
     private static GroupStoreException Damaged(string path, string why) => new(
-        $"{path} is damaged: {why}. Copy it from any other node of the flock, or move it away and start again: the node then gets it from the others, and until it has, its services answer nobody.");
+        $"{path} is damaged: {why}. Move it away and start again: the node then gets it from the others, and until it has, its services answer nobody.");
 }

@@ -79,6 +79,7 @@ internal sealed class OperatorService(
         reply.Warnings.Add(outside is null ? OperatorWarnings.OfFlock(reply, view, node.Name, steps, unreachable, LastToLeave(view)) : [outside]);
         reply.Warnings.Add(OperatorWarnings.OfNode(reply, steps, logLevels.List().Count));
         reply.Warnings.Add(StandingShape.Warnings(standing, view));
+        reply.Warnings.Add(LackingRules.Of(rules.Current).Select(lack => $"{lack.What} See 'crux doctor'."));
         reply.Warnings.Add(chronicle.Shared.Find().TakeLast(1).Select(shared => $"{shared.Finding.What} See 'crux doctor'."));
         return reply;
     }
@@ -284,6 +285,7 @@ internal sealed class OperatorService(
         // Side by side: one after the other they may take longer than crux waits.
         var slow = await AtDesk(Task.WhenAll(WhyUnservedAsync(unserving, context), isMember ? heldUp.FindAsync(held, view, context.CancellationToken) : Task.FromResult<Finding?>(null)));
         reply.Findings.Add(slow.OfType<Finding>().Select(StandingShape.Of));
+        reply.Findings.Add(LackingRules.Of(rules.Current).Select(StandingShape.Of));
         reply.Findings.Add(Doctor.OfSelf(view, standing, held, node, LastToLeave(view), received).Select(StandingShape.Of));
         return reply;
     }

@@ -72,9 +72,7 @@ public sealed class TrustDriver : IAsyncDisposable
         if (lineage != 0)
             _machine.Enter(lineage);
         // Before anybody can ask: a node that knows of rules and has lost them must not answer as one that has none.
-        foreach (var order in remembered)
-            _machine.Learn(clock.Now(), order, _outbox);
-        Step(() => { });
+        Step(() => _machine.Recall(clock.Now(), remembered, _outbox));
     }
 
     /// <summary>Where the rules are put up.</summary>
@@ -257,7 +255,7 @@ public sealed class TrustDriver : IAsyncDisposable
 
     private async Task FetchAsync(NodeId node)
     {
-        byte[] bytes = [];
+        byte[]? bytes = null;
         var authority = default(FlockAuthority);
         try
         {
@@ -269,13 +267,14 @@ public sealed class TrustDriver : IAsyncDisposable
         {
             _reporter.NotFetched(node, RpcFault.Why(problem));
         }
-        authority ??= new FlockAuthority("", "", 0, 0, default);
         try
         {
             await _loop.PostAsync(
                 now => Step(() =>
                 {
-                    if (!_machine.Answer(now, bytes, authority, _outbox))
+                    if (bytes is null || authority is null)
+                        _machine.Unanswered(now);
+                    else if (!_machine.Answer(now, bytes, authority, _outbox))
                         _reporter.Forged(node);
                 }),
                 _stopping.Token);

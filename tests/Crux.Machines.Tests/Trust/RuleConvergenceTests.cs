@@ -36,8 +36,7 @@ public sealed class RuleConvergenceTests : IDisposable
                     // It remembers the orders and the rules.
                     node.Machine = new TrustMachine(node.Machine.Current, _operator, (ulong)step);
                     node.Asked = null;
-                    foreach (var order in node.Known.OrderBy(order => order.Sequence).ThenBy(order => order.Id))
-                        Step(node, outbox => node.Machine.Learn(_now, order, outbox));
+                    Step(node, outbox => node.Machine.Recall(_now, node.Known.OrderBy(order => order.Sequence).ThenBy(order => order.Id), outbox));
                     break;
                 case < 8 when _orders.Count > 0:
                     Learn(node, _orders[random.Next(_orders.Count)]);
@@ -85,8 +84,10 @@ public sealed class RuleConvergenceTests : IDisposable
         if (node.Asked is { } asked)
         {
             node.Asked = null;
-            var bytes = isAnswered ? nodes[(int)asked.Low].Machine.Current?.ToBytes() ?? [] : [];
-            Step(node, outbox => Assert.True(node.Machine.Answer(_now, bytes, Flock, outbox)));
+            if (isAnswered)
+                Step(node, outbox => Assert.True(node.Machine.Answer(_now, nodes[(int)asked.Low].Machine.Current?.ToBytes() ?? [], Flock, outbox)));
+            else
+                node.Machine.Unanswered(_now);
             return;
         }
         _now = node.Machine.NextDeadline < Instant.Never ? Instant.Max(_now, node.Machine.NextDeadline) : _now;

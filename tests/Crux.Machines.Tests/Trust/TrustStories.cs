@@ -134,6 +134,10 @@ public sealed class TrustStories : IDisposable
         var led = default(Instant) + TrustMachine.LostAfter;
         machine.Tick(led, [], isWhole: false, _outbox);
         var minute = led + TrustMachine.LostAfter;
+        // Nor does it say anything that nobody answers, as behind a firewall.
+        Repeat(machine, machine.Unanswered);
+        Assert.Contains("newer rules", machine.Offer(minute, ofRoot, roster), StringComparison.Ordinal);
+        Repeat(machine, now => machine.Answer(now, [], Flock, _outbox));
 
         Assert.Contains("newer rules", machine.Offer(minute - TimeSpan.FromTicks(1), ofRoot, roster), StringComparison.Ordinal);
         Assert.Contains("newer rules", machine.Offer(minute, SignedRules.Join(Order(RuleSet.Empty, next, alice), next)!, roster), StringComparison.Ordinal);
@@ -143,7 +147,42 @@ public sealed class TrustStories : IDisposable
         Assert.Equal((next, null), (machine.Current!.Rules, machine.Wanted));
     }
 
+    /// <summary>One rule took the place of all that the flock had.</summary>
+    [Fact]
+    public void A_node_that_has_no_rules_does_not_go_over_those_of_others()
+    {
+        var machine = new TrustMachine(null, _operator, 9);
+        var (held, lost, next) = (RuleTests.Set("deny web galumph2"), RuleTests.Set("allow batch galumph2", "deny web galumph2"), RuleTests.Set("allow report galumph2"));
+        var older = SignedRules.Join(Order(RuleSet.Empty, held, RuleChange.Add(held.Rules[0])), held)!;
+        machine.Learn(default, Order(held, lost, RuleChange.Add(lost.Rules[0])), _outbox);
+        Repeat(machine, now => machine.Answer(now, older.ToBytes(), Flock, _outbox));
+
+        var ofRoot = SignedRules.Join(Order(RuleSet.Empty, next, RuleChange.Add(next.Rules[0])), next)!;
+        Assert.Contains("give the command on one of those", machine.Offer(default(Instant) + (2 * TrustMachine.LostAfter), ofRoot, OperatorRoster.Empty), StringComparison.Ordinal);
+    }
+
+    /// <summary>Its first order made the first rules again, and its services answered by those.</summary>
+    [Fact]
+    public void A_node_that_has_lost_its_rules_does_not_go_by_those_of_long_ago()
+    {
+        var (first, second) = (RuleTests.Set("allow web galumph2"), RuleTests.Set("deny web galumph2"));
+        OperatorOrder[] orders = [Order(RuleSet.Empty, first, RuleChange.Add(first.Rules[0])), Order(first, second, _operator)];
+        var (lost, behind) = (new TrustMachine(null, _operator, 10), new TrustMachine(SignedRules.Join(orders[0], first), _operator, 11));
+
+        lost.Recall(default, orders, _outbox);
+        behind.Recall(default, orders, _outbox);
+
+        Assert.Equal((null, null, orders[1]), (lost.Current, _outbox.Adopted, lost.Wanted));
+        Assert.Equal((first, orders[1]), (behind.Current?.Rules, behind.Wanted));
+    }
+
     public void Dispose() => _operator.Dispose();
+
+    private void Repeat(TrustMachine machine, Action<Instant> answer)
+    {
+        for (var i = 0; i < TrustMachine.LostAfterAnswers; i++)
+            answer(AskedAt(machine, default));
+    }
 
     private Instant AskedAt(TrustMachine machine, Instant now)
     {

@@ -66,7 +66,8 @@ public sealed class RuleSpreadTests : IAsyncDisposable
         FlockFile.Create(_key.PublicKey).Write(_flock.Directory["ours.flock"]);
         var nodes = await StartAsync(1, 2);
         await Of(nodes[0]).SealAsync();
-        await Of(nodes[0]).ChangeAsync([Lawmaker.Allow("web", "galumph2")]);
+        // Too many for an order: from that the node would make them again, and ask nobody.
+        await Of(nodes[0]).ChangeAsync([.. Enumerable.Range(0, 200).Select(i => Lawmaker.Allow($"caller{i}", "galumph2"))]);
         await UntilAsync(nodes[1], 1);
         await nodes[1].StopAsync(Cancel);
         var path = FileGroupStore.Open(_flock.Options(2).StateDirectory, new BlocId("tests"), "mill").PathOf("rules");
