@@ -67,6 +67,7 @@ public sealed class TrustTests
         var early = await node.RunAsync(command);
         Assert.Equal(ExitCode.Refused, early.Code);
         Assert.Contains("the root key may go over them after a minute", early.Error, StringComparison.Ordinal);
+        // The others don't answer, and may have them; then they are gone.
         node.Time.Advance(TrustMachine.LostAfter);
         var made = await node.RunAsync(command);
         Assert.Equal(ExitCode.Refused, made.Code);
@@ -223,6 +224,8 @@ public sealed class TrustTests
 
         var revoked = await node.RunAsync("trust", "revoke", id, "--service", "web", "--to", "galumph2", "--for-good", "--operator-key", key);
         Assert.Contains($"revoke keys of web on node {StaticNode.Id(1).Brief} to galumph2, for good", revoked.Out, StringComparison.Ordinal);
+        // Said again, and more mildly, it is for good still.
+        Assert.Contains(", for good", (await node.RunAsync("trust", "revoke", id, "--service", "web", "--to", "galumph2", "--operator-key", key)).Out, StringComparison.Ordinal);
         Assert.Contains("Revoked: keys of web on node", (await node.RunAsync("trust", "rules")).Out, StringComparison.Ordinal);
         Assert.Contains("revoked keys of web on node", (await node.RunAsync("trust", "why", "web", "galumph2")).Out, StringComparison.Ordinal);
         Assert.DoesNotContain("revoked", (await node.RunAsync("trust", "why", "web", "burble1")).Out, StringComparison.Ordinal);

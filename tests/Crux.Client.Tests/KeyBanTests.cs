@@ -1,6 +1,9 @@
+using Crux.Client.Connect;
+using Crux.Client.Hosting;
 using Crux.Protos.Samples;
 using Grpc.Core;
 using Grpc.Health.V1;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Crux.Client.Tests;
 
@@ -78,6 +81,44 @@ public sealed class KeyBanTests
         await Assert.ThrowsAsync<RpcException>(() => next);
         await Eventually.True(() => CanCall(web), "the new key counts");
         Assert.NotEqual(before, Convert.ToHexString(service.Pin.Span));
+    }
+
+    [Fact]
+    public async Task A_service_keeps_the_bans_that_it_knows_where_its_node_has_lost_them()
+    {
+        await using var node = await LocalNode.StartNewAsync();
+        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3");
+        await using var thief = await Thief.StealAsync(node, service, "web");
+        var nodes = service.App.Services.GetRequiredService<ProcessLease>().Process.Nodes;
+        node.Rules.Ban(node.Self.Id, "web", forGood: true);
+        await Eventually.True(() => nodes.Bans.Void(new PeerStatement("web", [], "demo", node.Self.Id, default, 1, 1, 0), []), "the key is void");
+
+        node.Rules.Lose();
+        // Told in one message with the bans.
+        await using var other = await LocalNode.StartNewAsync();
+        node.View.Add(other.Self);
+        await Eventually.True(() => nodes.Contains(other.Self.Id), "the service has heard its node since");
+
+        Assert.NotNull(await thief.TryAsync());
+    }
+
+    [Fact]
+    public async Task Keys_are_replaced_for_a_ban_whose_revision_is_lower_than_that_of_one_before()
+    {
+        await using var node = await LocalNode.StartNewAsync();
+        ulong Generation() => node.Generations.Current.Of(["web"]).Number;
+        var first = Generation();
+        node.Rules.Add("allow web galumph2");
+        node.Rules.Ban(node.Self.Id, "web");
+        await Eventually.True(() => Generation() > first, "turned");
+        var second = Generation();
+
+        // As where the flock was absorbed by another.
+        using var others = new SignedBoard();
+        others.Ban(node.Self.Id, "web");
+        node.Rules.Board.Show(others.Board.Current);
+
+        await Eventually.True(() => Generation() > second, "turned again");
     }
 
     private static CruxChannel Client(LocalNode node, string name) => CruxChannel.For("galumph2", options =>

@@ -72,6 +72,7 @@ internal static class FlockAbsorbCommand
         terminal.Out.WriteLine($"members    {answer.Members}: each joins anew, and needs approval where that flock asks for it");
         terminal.Out.WriteLine($"services   {answer.Services}: their entries are dropped and registered anew within their next beats");
         terminal.Out.WriteLine($"records    the birth record, the secondary keys, and {answer.Orders} operator's orders: lost");
+        terminal.Out.WriteLine("rules      lost, with the keys that were taken back: until a node has that flock's rules, its services answer everybody who can reach them");
     }
 
     private static bool TryRead(string text, out Id128 uuid)

@@ -50,10 +50,13 @@ internal static class TrustKeyCommands
         return TrustChangeCommands.ChangeAsync(
             run,
             keyPath,
-            async (node, _, stop) => [.. (await NodeNames.FindAsync(node, keys.Nodes, stop)).Select(id => change(new KeyBan(id, keys.Service, to, Since: 0, keys.ForGood)))],
+            async (node, sheet, stop) => [.. (await NodeNames.FindAsync(node, keys.Nodes, stop)).Select(id => change(NoMilder(new KeyBan(id, keys.Service, to, Since: 0, keys.ForGood), sheet.Set)))],
             afterwards,
             token);
     }
+
+    // A ban takes the place of the one before, and only 'restore' is to end one that is for good.
+    private static KeyBan NoMilder(KeyBan ban, RuleSet rules) => ban with { IsForGood = ban.IsForGood || rules.Bans.Any(held => held.IsForGood && held.IsSamePlace(ban)) };
 
     // One letter wrong voids no key, and looks like success.
     private static async Task<bool> IsToNobodyAsync(CommandRun run, NodeConnection node, string to, CancellationToken cancellationToken)

@@ -147,7 +147,7 @@ internal sealed class TrustedNodes(ReeveLink link, TimeSpan hold) : IDisposable
         await foreach (var reply in call.ResponseStream.ReadAllAsync(stop))
         {
             _isPartial = reply.IsPartial;
-            Apply(Read(reply.NodeIds), KeyBans.Of(reply.Bans), isNewReeve, Read(reply.ShutOutIds));
+            Apply(Read(reply.NodeIds), reply.BansUnknown ? Bans : KeyBans.Of(reply.Bans), isNewReeve, Read(reply.ShutOutIds));
             if (isNewReeve)
                 link.ReportUp();
             isNewReeve = false;

@@ -1,3 +1,4 @@
+using Crux.Machines.Trust;
 using Crux.Services.Trust;
 
 namespace Crux.Services.Reeve;
@@ -9,7 +10,7 @@ namespace Crux.Services.Reeve;
 /// </remarks>
 public sealed class BannedKeys(RuleBoard rules, IGroupView view, KeyGenerations generations)
 {
-    private readonly Dictionary<string, uint> _turned = new(StringComparer.Ordinal);
+    private HashSet<KeyBan> _obeyed = [];
 
     /// <summary>Follows the rules until stopped.</summary>
     public async Task RunAsync(CancellationToken stopping)
@@ -27,15 +28,15 @@ public sealed class BannedKeys(RuleBoard rules, IGroupView view, KeyGenerations 
 
     private void Obey(RulesInForce inForce)
     {
-        foreach (var ban in inForce.Set.Bans.Where(ban => ban.Node == view.Current.Self))
+        // Each that is new, whatever its revision: those go back where other rules have won, or another flock.
+        var before = _obeyed;
+        _obeyed = [.. inForce.Set.Bans.Where(ban => ban.Node == view.Current.Self)];
+        foreach (var bans in _obeyed.Except(before).GroupBy(ban => ban.Service))
         {
-            if (_turned.TryGetValue(ban.Service, out var until) && until >= ban.Since)
-                continue;
-            _turned[ban.Service] = ban.Since;
             try
             {
                 // A ban for one endpoint voids no key for another: those count on, and their streams are not ended by their successors.
-                generations.Turn(ban.Service, atOnce: ban.To.Length == 0);
+                generations.Turn(bans.Key, atOnce: bans.Any(ban => ban.To.Length == 0));
             }
             catch (IOException)
             {

@@ -76,11 +76,11 @@ internal sealed class ReeveService(
         {
             await foreach (var _ in EitherChange.WatchAsync(view.WatchAsync, rules.WatchAsync, life.Token))
             {
-                var snapshot = view.Current;
+                var (snapshot, inForce) = (view.Current, rules.Current);
                 // Statements count while their node is in the view, reachable or not; what else moves there is no news here.
-                var reply = new WatchNodesReply { IsPartial = snapshot.IsPartial };
+                var reply = new WatchNodesReply { IsPartial = snapshot.IsPartial, BansUnknown = inForce.IsBlind };
                 reply.NodeIds.AddRange(snapshot.Members.Select(member => EntryShape.ToProto(member.Id)));
-                reply.Bans.AddRange(rules.Current.Set.Bans.Select(RuleShape.ToProto));
+                reply.Bans.AddRange(inForce.Set.Bans.Select(RuleShape.ToProto));
                 reply.ShutOutIds.AddRange(snapshot.ShutOut.Select(EntryShape.ToProto));
                 if (told is not null && told.Equals(reply))
                     continue;
