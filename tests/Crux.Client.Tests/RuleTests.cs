@@ -2,6 +2,7 @@ using System.Net;
 using Crux.Client.Hosting;
 using Crux.Protos;
 using Crux.Protos.Samples;
+using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 using Grpc.Health.V1;
 using Microsoft.AspNetCore.Builder;
@@ -223,6 +224,49 @@ public sealed class RuleTests
         await using var batch = await Thief.StealAsync(node, service, "batch");
 
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.Forbidden), (await web.GetAsync("/figures"), await batch.GetAsync("/figures")));
+    }
+
+    /// <summary>They looked like what Crux adds, what everybody may ask, and a method that was allowed.</summary>
+    [Theory]
+    [InlineData("/crux.v1.x/secrets"), InlineData("/crux.v1.Lifecycle/Quit")]
+    [InlineData("/grpc.health.v1.Health/secrets"), InlineData("/grpc.health.v1.Health/Check")]
+    [InlineData("/users/delete/Table")]
+    public async Task A_page_is_not_had_by_a_path_that_looks_like_a_method(string path)
+    {
+        await using var node = await LocalNode.StartNewAsync();
+        node.Rules.Add("allow web galumph2", "allow batch galumph2 Table daily/Figures");
+        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3", map: app => app.MapGet("/{**rest}", () => "42"));
+        await using var web = await Thief.StealAsync(node, service, "web");
+        await using var batch = await Thief.StealAsync(node, service, "batch");
+
+        Assert.Equal(HttpStatusCode.Forbidden, await batch.GetAsync(path));
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (await web.GetAsync("/users/delete/Table"), await batch.GetAsync("/daily/Figures")));
+    }
+
+    [Fact]
+    public async Task Who_may_call_a_method_that_a_service_does_not_have_yet_hears_that()
+    {
+        await using var node = await LocalNode.StartNewAsync();
+        node.Rules.Add("allow web galumph2 Newer");
+        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3");
+        await using var web = Client(node, "web");
+
+        var missing = await Assert.ThrowsAsync<RpcException>(() => OwnService.AskAsync(web, "galumph.v2.Galumph", "Newer"));
+
+        Assert.Equal(StatusCode.Unimplemented, missing.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_further_route_of_a_method_is_under_the_rules_of_that_method()
+    {
+        await using var node = await LocalNode.StartNewAsync();
+        node.Rules.Add("allow web galumph2", "deny web galumph2 Table", "allow batch galumph2 Table");
+        await using var service = await TestService.StartAsync(
+            node.Socket, "galumph2_3", extend: builder => builder.Services.AddSingleton<IServiceMethodProvider<GalumphService>, JsonRoute>());
+        await using var web = await Thief.StealAsync(node, service, "web");
+        await using var batch = await Thief.StealAsync(node, service, "batch");
+
+        Assert.Equal((HttpStatusCode.Forbidden, HttpStatusCode.OK), (await web.GetAsync(JsonRoute.Path), await batch.GetAsync(JsonRoute.Path)));
     }
 
     [Theory]

@@ -44,6 +44,17 @@ public sealed class CallerRules
         return new(isAllowed ? TrustGround.Allowed : TrustGround.NoRule, Mode);
     }
 
+    /// <summary>
+    /// Judges a request that calls no method of gRPC. It may end in any word that its sender likes, so a method's short name or a service's
+    /// <c>*</c> allows nothing here: only a rule for the whole service does, or one that names the very path.
+    /// </summary>
+    /// <param name="path">As it came: <c>/admin/figures</c>.</param>
+    public TrustVerdict JudgePage(string path)
+    {
+        var verdict = Judge(path);
+        return verdict.Ground != TrustGround.Allowed || (_allowsAll && !IsOwn(path)) || _allowed!.Names(path) ? verdict : new(TrustGround.NoRule, Mode);
+    }
+
     private static void Add(TrustRule rule, ref bool all, ref Methods? some)
     {
         if (rule.Methods.IsEmpty)
@@ -69,11 +80,13 @@ public sealed class CallerRules
             }
         }
 
+        public bool Names(string path) => _full.Count > 0 && _full.GetAlternateLookup<ReadOnlySpan<char>>().Contains(path.AsSpan(Math.Min(1, path.Length)));
+
         public bool Contains(string path, bool isShortEnough)
         {
             var full = path.AsSpan(Math.Min(1, path.Length));
             var cut = full.LastIndexOf('/');
-            return (_full.Count > 0 && _full.GetAlternateLookup<ReadOnlySpan<char>>().Contains(full))
+            return Names(path)
                 || (isShortEnough && _short.Count > 0 && _short.GetAlternateLookup<ReadOnlySpan<char>>().Contains(full[(cut + 1)..]))
                 || (cut >= 0 && _services.Count > 0 && _services.GetAlternateLookup<ReadOnlySpan<char>>().Contains(full[..cut]));
         }

@@ -85,18 +85,17 @@ internal sealed class CallGate
     private TrustVerdict Judge(HttpContext context, LiveCall call)
     {
         var now = _current!.Targets[call.Method.Target];
-        var verdict = call.Peer.RulesOf(now.Table).Judge(call.Method.Path);
+        var verdict = call.Method.By(call.Peer.RulesOf(now.Table));
         if (verdict.IsNews)
             return Note(call, now.Party, verdict);
-        if (CallerRules.IsOwn(call.Method.Path))
+        if (call.Method.IsGuarded)
             context.Items[AllowedByRule] = AllowedByRule;
         return verdict;
     }
 
-    // What Crux adds to a service has guards of its own, for callers that no rule speaks of.
     private TrustVerdict Note(LiveCall call, TrustParty target, TrustVerdict verdict)
     {
-        if (verdict.Ground == TrustGround.NoRule && CallerRules.IsOwn(call.Method.Path))
+        if (verdict.Ground == TrustGround.NoRule && call.Method.IsGuarded)
             return verdict with { Mode = TrustMode.Learn };
         _reports.Add(call.Peer.Party, target, call.Method.Path, verdict);
         return verdict;
@@ -139,8 +138,8 @@ internal sealed class CallGate
 
     private static bool IsForbidden(LiveCall call, Told told)
     {
-        var verdict = call.Peer.RulesOf(told.Targets[call.Method.Target].Table).Judge(call.Method.Path);
-        return !verdict.IsPermitted && !(verdict.Ground == TrustGround.NoRule && CallerRules.IsOwn(call.Method.Path));
+        var verdict = call.Method.By(call.Peer.RulesOf(told.Targets[call.Method.Target].Table));
+        return !verdict.IsPermitted && !(verdict.Ground == TrustGround.NoRule && call.Method.IsGuarded);
     }
 
     private static string Denial(PeerConnection peer, TrustParty target, string path) =>

@@ -61,7 +61,6 @@ internal sealed class ServedPoint : IServicePoint
         builder.Services.AddSingleton(owner);
         var app = builder.Build();
         ServicePipeline.Use(app, calls, gate);
-        app.UseRouting();
         ServicePipeline.Map<TService>(app, instance);
         ServicePipeline.MapStandard(app);
         try

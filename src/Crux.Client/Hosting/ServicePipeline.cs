@@ -9,7 +9,7 @@ namespace Crux.Client.Hosting;
 /// <summary>What happens to a request before it reaches a service, and how services are mapped so that only Crux's listener reaches them.</summary>
 internal static class ServicePipeline
 {
-    /// <summary>Answers warm-up requests, counts calls, and lets through to the application what its caller may call; asking after a service's health or telling it to quit is not counted.</summary>
+    /// <summary>Answers warm-up requests, counts calls, routes them, and lets through to the application what its caller may call; asking after a service's health or telling it to quit is not counted.</summary>
     public static void Use(IApplicationBuilder app, CallGauge gauge, CallGate gate)
     {
         var methods = new CalledMethods(app.ApplicationServices.GetRequiredService<EndpointDataSource>(), gate.PlaceOf);
@@ -22,9 +22,10 @@ internal static class ServicePipeline
             context.Response.StatusCode = StatusCodes.Status204NoContent;
             return Task.CompletedTask;
         });
+        app.UseRouting();
         // Before the application's own routes: whoever maps them, they are on the flock's listener.
         app.Use(next => context => context.Features.Get<PeerConnection>() is { } peer
-            ? gate.ServeAsync(context, peer, methods.Find(context.Request.Path.Value ?? ""), next)
+            ? gate.ServeAsync(context, peer, methods.Find(context), next)
             : next(context));
     }
 

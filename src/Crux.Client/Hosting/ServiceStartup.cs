@@ -17,7 +17,6 @@ internal sealed class ServiceStartup(ServiceRun run, IEnumerable<ServicePoint> p
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
         ServicePipeline.Use(app, run.Calls, run.Gate);
-        app.UseRouting();
         ServicePipeline.LeaveOthers(app);
         next(app);
         app.UseEndpoints(endpoints =>
