@@ -45,9 +45,9 @@ internal sealed class FlockNews
             _held = held.ToFrozenSet();
             Volatile.Write(ref _heldSince, TimeProvider.System.GetTimestamp());
         }
-        // Whom an operator shut out has no such time.
-        _held = _held.Except(Read(reply.ShutOutIds)).ToFrozenSet();
         _members = Read(reply.NodeIds).ToFrozenSet();
+        // Whom an operator shut out has no such time; and of one that it has named, the new reeve's word counts.
+        _held = _held.Except(Read(reply.ShutOutIds)).Except(_members).ToFrozenSet();
         _known.TrySetResult();
     }
 

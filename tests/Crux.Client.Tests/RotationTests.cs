@@ -173,6 +173,25 @@ public sealed class RotationTests
         await Eventually.True(() => keys.Current.Generation == generation, "a key that counts is shown");
     }
 
+    /// <summary>The connection that a stream kept open stood for its successor, which was put off; and could take no call.</summary>
+    [Fact]
+    public async Task A_client_is_in_a_hurry_where_the_server_s_key_was_taken_back_at_once()
+    {
+        await using var node = await LocalNode.StartNewAsync();
+        // The first keys of a node have none before them, and so count as urgent themselves.
+        node.Generations.Turn("web", atOnce: false);
+        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3", options => options.DrainGrace = TimeSpan.Zero);
+        await using var channel = CruxChannel.For("galumph2", options => (options.Socket, options.ClientName, options.RenewalSpread) = (node.Socket, "web", TimeSpan.FromMinutes(10)));
+        using var watch = new Grpc.Health.V1.Health.HealthClient(channel).Watch(new Grpc.Health.V1.HealthCheckRequest(), cancellationToken: Cancel);
+        Assert.True(await watch.ResponseStream.MoveNext(Cancel));
+        var before = channel.Route.Ready.Single().Offering.Pin;
+
+        node.Generations.Turn("galumph2_3", atOnce: true);
+
+        await Eventually.True(() => channel.Route.Ready is [{ Offering.Pin: var pin }] && pin != before, "the client came to the new key");
+        await TableAsync(channel);
+    }
+
     private static CruxChannel Client(LocalNode node) => CruxChannel.For("galumph2", options =>
     {
         options.Socket = node.Socket;

@@ -118,8 +118,8 @@ class Reeve {
       }, HOLD_MS).unref();
     }
     this.members = new Set(ids.map((id) => id.toString('hex')));
-    // Whom an operator shut out has no such time.
-    for (const id of shutOut) this.held.delete(id.toString('hex'));
+    // Whom an operator shut out has no such time; and of one that it has named, the new reeve's word counts.
+    for (const id of [...shutOut, ...ids]) this.held.delete(id.toString('hex'));
     this.tell();
   }
 

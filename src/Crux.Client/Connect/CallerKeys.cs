@@ -42,7 +42,7 @@ internal sealed class CallerKeys(ReeveLink link)
             {
                 if (_kept.Count >= MaxKeys && !_kept.ContainsKey(use))
                     _kept.Remove(_kept.MinBy(pair => pair.Value.LastUse).Key);
-                _kept[use] = kept = new Kept(MakeAsync(name, destination), life);
+                _kept[use] = kept = new Kept(MakeAsync(name, destination), life, generation);
             }
             kept.LastUse = ++_uses;
             return kept.Key;
@@ -61,14 +61,14 @@ internal sealed class CallerKeys(ReeveLink link)
 
     private readonly record struct Use(string Name, string Destination);
 
-    private sealed class Kept(Task<SignedKey> key, int life)
+    private sealed class Kept(Task<SignedKey> key, int life, ulong askedFor)
     {
         public Task<SignedKey> Key => key;
 
         public long LastUse { get; set; }
 
-        // One that is being signed is as new as one that would be asked for now.
+        // One that is on its way may have been signed just before a turn.
         public bool Serves(int newestLife, ulong generation) =>
-            life == newestLife && (!key.IsCompleted || (key.IsCompletedSuccessfully && key.Result.Generation >= generation));
+            life == newestLife && (key.IsCompleted ? key.IsCompletedSuccessfully && key.Result.Generation >= generation : askedFor >= generation);
     }
 }

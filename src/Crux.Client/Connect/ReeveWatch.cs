@@ -10,7 +10,7 @@ internal sealed class ReeveWatch(ReeveLink link, Selector selector, TimeSpan res
     private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(1);
 
     private readonly OfferBook _book = new(hold);
-    private readonly Lock _lock = new();
+    private readonly Lock _lock = new(), _publishing = new();
     private readonly long _start = link.Time.GetTimestamp();
     private ITimer? _holdTimer;
     private int _answers;
@@ -105,23 +105,20 @@ internal sealed class ReeveWatch(ReeveLink link, Selector selector, TimeSpan res
 
     private void Apply(FindReply reply, bool isNewReeve)
     {
-        ImmutableArray<Offering> offers;
         lock (_lock)
         {
             if (!_book.TryApply(reply, isNewReeve, link.Time.GetElapsedTime(_start)))
                 return;
-            offers = _book.Offers;
             _answers++;
             // Nothing else may ever be heard: no rescan, and a registry where nothing happens.
             if (_book.HoldEnds is { } end)
                 _holdTimer?.Change(Left(end), Timeout.InfiniteTimeSpan);
         }
-        publish(offers);
+        Publish();
     }
 
     private void EndHold()
     {
-        ImmutableArray<Offering> offers;
         lock (_lock)
         {
             if (_book.HoldEnds is not { } end)
@@ -132,9 +129,20 @@ internal sealed class ReeveWatch(ReeveLink link, Selector selector, TimeSpan res
                 _holdTimer?.Change(Left(end), Timeout.InfiniteTimeSpan);
                 return;
             }
-            offers = _book.Offers;
         }
-        publish(offers);
+        Publish();
+    }
+
+    // Pushes, rescans and the hold's end come side by side: the newest offers must be told last.
+    private void Publish()
+    {
+        lock (_publishing)
+        {
+            ImmutableArray<Offering> offers;
+            lock (_lock)
+                offers = _book.Offers;
+            publish(offers);
+        }
     }
 
     private TimeSpan Left(TimeSpan end)

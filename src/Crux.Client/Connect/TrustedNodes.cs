@@ -95,7 +95,8 @@ internal sealed class TrustedNodes(ReeveLink link, TimeSpan hold) : IDisposable
             _shutOut = (shutOut ?? []).Except(told).ToFrozenSet();
             if (isNewReeve && _current is { } before)
                 _unheard.Hold(before, now);
-            _unheard.Release(_shutOut);
+            // Once it has named one, its word counts: also that this one has left.
+            _unheard.Release(told.Concat(_shutOut));
             _left.Hold(_told.Except(told), now);
             _left.Release(told.Concat(_shutOut));
             _told = told;
@@ -113,6 +114,7 @@ internal sealed class TrustedNodes(ReeveLink link, TimeSpan hold) : IDisposable
             if (unknown.Count == 0)
                 return;
             _told = _told.Union(unknown).ToFrozenSet();
+            _unheard.Release(unknown);
             _left.Release(unknown);
             Settle(link.Time.GetElapsedTime(_start));
         }

@@ -166,7 +166,7 @@ internal sealed class BeatDriver(ReeveLink link, Task ready, ServiceReporter rep
         lock (_lock)
         {
             var isStale = _newest is { Goodbye: false, Points: [{ ValidFor: { } validity }, ..] } && link.Time.GetElapsedTime(_newestAt) > validity.ToTimeSpan();
-            return (isStale || !ready.IsCompleted ? null : _newest, _version, ready.IsCompleted ? _changed.Task : ready);
+            return ready.IsCompleted ? (isStale ? null : _newest, _version, _changed.Task) : (null, _version, ready);
         }
     }
 }

@@ -98,11 +98,15 @@ internal sealed class ServedKeys
             var turn = await _process.Turns.WaitPastAsync(_services, Current.Generation, urgentOnly: false, stop);
             var next = new ServedKey(_services[0], turn.Generation);
             await next.EnrollAsync(_process.Link, Request(endpoint), stop);
-            _keys = _keys with { Next = next };
-            Announced?.Invoke();
-            // The one that was planned is worthless then, too.
-            if (!turn.IsUrgent && await IsOvertakenAsync(turn, stop))
-                continue;
+            // By a key that comes unannounced, callers know that the last one counts no more.
+            if (!turn.IsUrgent)
+            {
+                _keys = _keys with { Next = next };
+                Announced?.Invoke();
+                // The one that was planned is worthless then, too.
+                if (await IsOvertakenAsync(turn, stop))
+                    continue;
+            }
             _keys = new(next, Next: null, Last: turn.IsUrgent ? null : _keys.Current.Pin);
             Interlocked.Increment(ref _turns);
             Announced?.Invoke();

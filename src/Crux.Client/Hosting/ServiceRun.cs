@@ -173,6 +173,9 @@ internal sealed class ServiceRun : IHostedLifecycleService, IQuittable, IDisposa
         // A beat that was composed earlier must not replace a later one: it may lack the key that is shown next.
         lock (_telling)
         {
+            // A check that ended as the drain began.
+            if (_isDraining && status != Status.Draining)
+                return;
             _told = (status, reason);
             _beats.Publish(Compose(status, reason));
         }

@@ -32,6 +32,7 @@ internal sealed class Endpoint : IDisposable
     private readonly TimeProvider _time;
     private readonly Action _changed;
     private readonly CancellationTokenSource _stop = new();
+    private readonly TaskCompletionSource _hurry = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PeerCheck _check;
     private readonly Wire _wire;
     private readonly SurvivalProof _survival;
@@ -90,6 +91,9 @@ internal sealed class Endpoint : IDisposable
         using (ExecutionContext.SuppressFlow())
             _ = Task.Run(RunAsync);
     }
+
+    /// <summary>Ends the delay before it is connected to: nothing stands for it any more.</summary>
+    public void Hurry() => _hurry.TrySetResult();
 
     /// <summary>Takes a place for a call; false where the connection is closed. Give it back with <see cref="Release"/>.</summary>
     public bool TryAcquire()
@@ -215,7 +219,7 @@ internal sealed class Endpoint : IDisposable
         try
         {
             if (_delay > TimeSpan.Zero)
-                await Task.Delay(_delay, _time, stop);
+                await _hurry.Task.WaitAsync(_delay, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             for (var failures = 0; !stop.IsCancellationRequested;)
             {
                 if (await TryPrepareAsync(stop) && await TryWarmAsync(stop))

@@ -168,13 +168,22 @@ internal sealed class Route : IAsyncDisposable
         {
             var emptied = offers.IsEmpty && !_offers.IsEmpty && !_isDisposed;
             _offers = offers;
-            if (emptied || !offers.IsEmpty)
-                _emptyGrace?.Dispose();
             if (emptied)
-                _emptyGrace = _time.CreateTimer(_ => EndGrace(), null, EmptyGrace, Timeout.InfiniteTimeSpan);
-            _isGraceful = offers.IsEmpty && (emptied || _isGraceful);
+                BeginGrace(EmptyGrace);
+            if (!offers.IsEmpty)
+            {
+                _emptyGrace?.Dispose();
+                _isGraceful = false;
+            }
         }
         Arrange();
+    }
+
+    private void BeginGrace(TimeSpan span)
+    {
+        _emptyGrace?.Dispose();
+        _emptyGrace = _time.CreateTimer(_ => EndGrace(), null, span, Timeout.InfiniteTimeSpan);
+        _isGraceful = true;
     }
 
     private void EndGrace()
@@ -224,10 +233,12 @@ internal sealed class Route : IAsyncDisposable
         var wanted = TierChoice.Choose(candidates, Options.MaxConnections, _detour.Tiers, out var active);
         foreach (var key in wanted)
         {
-            if (_endpoints.TryGetValue(key, out var known))
-                known.Offering = offered[key];
-            else
-                Open(key, offered[key], turn, isRenewal: standing.ContainsKey(offered[key].Place));
+            // A key that was not announced comes in the place of one that was taken back at once: the old connection gets no successor.
+            var mayWait = !turn.IsUrgent && standing.TryGetValue(offered[key].Place, out var old) && old.Offering.IsPinned(offered[key].Pin);
+            var endpoint = _endpoints.GetValueOrDefault(key) ?? Open(key, offered[key], turn, mayWait);
+            endpoint.Offering = offered[key];
+            if (!mayWait)
+                endpoint.Hurry();
         }
         var keep = wanted.ToHashSet(StringComparer.Ordinal);
         foreach (var endpoint in _endpoints.Values.Concat(_leaving))
@@ -283,10 +294,16 @@ internal sealed class Route : IAsyncDisposable
 
     private void LookAfter(Endpoint endpoint)
     {
-        if (!_process.Nodes.IsGone(endpoint.Offering.Node))
-            endpoint.ForgetSurvival();
-        else if (endpoint.State is EndpointState.Ready or EndpointState.Retired && !IsForbidden(endpoint))
-            endpoint.AskForSurvival();
+        if (_process.Nodes.IsGone(endpoint.Offering.Node))
+        {
+            if (endpoint.State is EndpointState.Ready or EndpointState.Retired && !IsForbidden(endpoint))
+                endpoint.AskForSurvival();
+            return;
+        }
+        // A node is back before its services are listed again.
+        if (_offers.IsEmpty && endpoint is { HasSurvived: true, State: EndpointState.Ready })
+            BeginGrace(Options.HoldPeriod);
+        endpoint.ForgetSurvival();
     }
 
     private Endpoint? InUse(string key, Offering offering, Dictionary<string, Endpoint> standing)
@@ -295,14 +312,15 @@ internal sealed class Route : IAsyncDisposable
         return own is { State: EndpointState.Ready } ? own : standing.GetValueOrDefault(offering.Place) ?? own;
     }
 
-    private void Open(string key, Offering offering, KeyTurn turn, bool isRenewal)
+    private Endpoint Open(string key, Offering offering, KeyTurn turn, bool mayWait)
     {
-        var delay = isRenewal && !turn.IsUrgent ? Options.RenewalSpread * Random.Shared.NextDouble() : TimeSpan.Zero;
+        var delay = mayWait ? Options.RenewalSpread * Random.Shared.NextDouble() : TimeSpan.Zero;
         var life = _identity.Life;
         var endpoint = new Endpoint(
             offering, () => _process.Keys.GetAsync(_identity.Name, offering.Pin, life, turn.Generation), _process.Nodes, Options, _process.Surroundings, delay, Arrange);
         _endpoints.Add(key, endpoint);
         endpoint.Start();
+        return endpoint;
     }
 
     private void Use(Endpoint[] ready)

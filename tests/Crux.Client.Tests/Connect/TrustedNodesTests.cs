@@ -37,6 +37,20 @@ public sealed class TrustedNodesTests
         Assert.Equal((false, true), (strict.Contains(There), strict.IsGone(There)));
     }
 
+    /// <summary>Of daemons that were restarted one after the other the second was never taken for away, and its services were dropped unasked.</summary>
+    [Fact]
+    public void A_node_that_a_new_reeve_has_named_is_gone_when_that_one_says_so()
+    {
+        using var link = Link();
+        using var nodes = new TrustedNodes(link, TimeSpan.FromMinutes(1));
+        nodes.Apply([Here, There, Beyond], KeyBans.None, isNewReeve: true);
+        nodes.Apply([Here], KeyBans.None, isNewReeve: true);
+        nodes.Apply([Here, There], KeyBans.None, isNewReeve: false);
+
+        nodes.Apply([Here], KeyBans.None, isNewReeve: false);
+        Assert.Equal((true, true, false), (nodes.IsGone(There), nodes.MayCall(There), nodes.IsGone(Beyond)));
+    }
+
     [Fact]
     public void A_node_that_was_shut_out_is_held_for_no_new_reeve()
     {

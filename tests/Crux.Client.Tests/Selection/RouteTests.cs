@@ -102,6 +102,33 @@ public sealed class RouteTests
         Assert.InRange(time.Skipped, TimeSpan.Zero, Vigils<Endpoint>.Limit);
     }
 
+    /// <summary>It was called for as long as its daemon was away, and dropped when that came back.</summary>
+    [Fact]
+    public async Task A_service_that_outlived_its_daemon_is_called_until_the_new_one_has_had_time_to_list_it()
+    {
+        var cancel = TestContext.Current.CancellationToken;
+        await using var node = await LocalNode.StartNewAsync();
+        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3", options => options.DrainGrace = TimeSpan.Zero);
+        await using var reeve = await ScriptedReeve.StartAsync(node);
+        using var time = new FlockTime();
+        var hold = TimeSpan.FromSeconds(30);
+        await using var channel = await OfferAtAsync(node, reeve, service.Address, time, hold);
+        var endpoint = channel.Route.Ready.Single();
+        reeve.ShowNodes(node.Self.Id);
+        await UntilAsync(time, () => endpoint.HasSurvived);
+        reeve.Show([]);
+        await Eventually.True(() => channel.Route.Offered == 0, "nothing on offer");
+        await time.AdvanceAsync(TimeSpan.FromSeconds(2), cancel);
+
+        reeve.ShowNodes(node.Self.Id, There);
+        await Eventually.True(() => !endpoint.HasSurvived, "its node is back");
+        await time.AdvanceAsync(TimeSpan.FromSeconds(2), cancel);
+
+        Assert.Equal([endpoint], channel.Route.Ready);
+        await time.AdvanceAsync(hold, cancel);
+        await Eventually.True(() => endpoint.State == EndpointState.Retired, "given up");
+    }
+
     [Fact]
     public async Task A_service_that_does_not_answer_again_is_tried_for_a_minute_and_no_longer()
     {
@@ -219,7 +246,7 @@ public sealed class RouteTests
     }
 
     /// <summary>A channel that is connected to a service as one of another machine, by a clock that can be played.</summary>
-    private static async Task<CruxChannel> OfferAtAsync(LocalNode node, ScriptedReeve reeve, NetAddress address, TimeProvider time)
+    private static async Task<CruxChannel> OfferAtAsync(LocalNode node, ScriptedReeve reeve, NetAddress address, TimeProvider time, TimeSpan hold = default)
     {
         await node.UntilListedAsync("galumph2", offers => offers.Count == 1, "the service");
         var offers = (await node.ListAsync("galumph2")).ToList();
@@ -229,7 +256,7 @@ public sealed class RouteTests
         Surroundings.PutUp(reeve.Socket, Surroundings.Real with { Time = time });
         var channel = CruxChannel.For("galumph2", options =>
         {
-            (options.Socket, options.RescanPeriod, options.HoldPeriod) = (reeve.Socket, TimeSpan.Zero, TimeSpan.Zero);
+            (options.Socket, options.RescanPeriod, options.HoldPeriod) = (reeve.Socket, TimeSpan.Zero, hold);
             // Only the news can end a call before its deadline; a try that gets no answer must not take long.
             (options.KeepAliveDelay, options.ConnectTimeout, options.DefaultDeadline) = (TimeSpan.FromMinutes(10), TimeSpan.FromMilliseconds(500), TimeSpan.FromHours(1));
         });
