@@ -162,6 +162,10 @@ public sealed class HeartbeaterMachine(LocalNode self, HealthOptions options)
             outbox.Refuse($"{entry.Instance} was not registered: its instance id stands for {point.Entry.Instance} of another process. Give it an id of its own, or none.");
             return;
         }
+        else if (IsOvertaken(point, process, entry))
+        {
+            return;
+        }
         else if (!point.Entry.SaysTheSameAs(entry))
         {
             var reason = Difference(point.Entry, entry);
@@ -179,6 +183,10 @@ public sealed class HeartbeaterMachine(LocalNode self, HealthOptions options)
     // A process may come back on another stream, and ids are no secret: it is known by its user and by what it calls itself.
     private static bool IsForeign(Point point, LocalProcess process, ServiceEntry entry) =>
         point.Process != process && (!point.Entry.Instance.Equals(entry.Instance) || (process.User is { } user && user != point.User));
+
+    // Of two lives under one id the former, as it drains, must not take the point back and then along.
+    private static bool IsOvertaken(Point point, LocalProcess process, ServiceEntry entry) =>
+        entry.Status == ServiceStatus.Draining && point.Process is { } owner && owner != process && point.Entry.Address != entry.Address;
 
     private void Drop(Point point, VerdictKind kind, string reason, HealthOutbox outbox)
     {

@@ -71,7 +71,7 @@ public sealed class ReeveMachine
         var (left, moved) = ViewDifference.Between(before, view);
         if (left.Count > 0)
         {
-            foreach (var entry in _cache.RemoveWhere(entry => left.Contains(entry.Node) && entry.Node != view.Self))
+            foreach (var entry in _cache.RemoveWhere(entry => left.Contains(entry.Node) && entry.Node != view.Self && !MayHaveMoved(entry, before)))
             {
                 _dropped.Add(entry.Node);
                 _touched.Add(entry.Instance.Api);
@@ -81,7 +81,7 @@ public sealed class ReeveMachine
             _allTouched = true;
         foreach (var api in _cache.Apis)
         {
-            if (!_allTouched && !_touched.Contains(api) && _cache.Of(api).Any(entry => moved.Contains(entry.Node)))
+            if (!_allTouched && !_touched.Contains(api) && _cache.Of(api).Any(entry => moved.Contains(entry.Node) || left.Contains(entry.Node)))
                 _touched.Add(api);
         }
         var isOtherwise = _standby.See(view);
@@ -98,13 +98,16 @@ public sealed class ReeveMachine
         Settle(outbox);
     }
 
-    /// <summary>Takes a verdict of this node's heartbeater.</summary>
-    public void Hear(Instant now, Verdict verdict, ReeveOutbox outbox)
+    /// <summary>Takes verdicts of this node's heartbeater. Answers are made once for all of them: each goes through all entries of its api.</summary>
+    public void Hear(Instant now, IEnumerable<Verdict> verdicts, ReeveOutbox outbox)
     {
-        if (verdict.Kind is VerdictKind.Up or VerdictKind.Changed)
-            Register(now, verdict.Entry, outbox);
-        else if (_own.Find(verdict.Entry.InstanceId) is not null)
-            Unregister(now, verdict.Entry.InstanceId, verdict.Kind == VerdictKind.Left ? DepartureKind.Left : DepartureKind.Failed, verdict.Reason, outbox);
+        foreach (var verdict in verdicts)
+        {
+            if (verdict.Kind is VerdictKind.Up or VerdictKind.Changed)
+                Register(now, verdict.Entry, outbox);
+            else if (_own.Find(verdict.Entry.InstanceId) is not null)
+                Unregister(now, verdict.Entry.InstanceId, verdict.Kind == VerdictKind.Left ? DepartureKind.Left : DepartureKind.Failed, verdict.Reason, outbox);
+        }
         Settle(outbox);
     }
 
@@ -226,6 +229,10 @@ public sealed class ReeveMachine
             ReportInterest(refresh: true, outbox);
         Settle(outbox);
     }
+
+    // In a large flock a node's record at a new address comes without its name, and after the steward's word of its services there.
+    private bool MayHaveMoved(ServiceEntry entry, GroupSnapshot before) =>
+        _view.MayBeUnnamed(entry.Node) && before.Find(entry.Node)?.Address.WithPort(0) != entry.Address.WithPort(0);
 
     private void Register(Instant now, ServiceEntry entry, ReeveOutbox outbox)
     {

@@ -4,6 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Threading.Channels;
+using Crux.Machines.Health;
 using Crux.Machines.Registry;
 using Crux.Services.Health;
 using Microsoft.Extensions.Logging;
@@ -17,6 +18,9 @@ namespace Crux.Services.Reeve;
 /// <remarks>Thread-safe.</remarks>
 public sealed class ReeveDriver : IAsyncDisposable
 {
+    /// <summary>Each is a report to the steward, and all of one step have to fit among those that may wait.</summary>
+    private const int MaxVerdictsAtOnce = StewardLink.MaxWaitingReports / 4;
+
     private readonly ReeveMachine _machine;
     private readonly ReeveOutbox _outbox = new();
     private readonly ReeveOptions _options;
@@ -203,8 +207,15 @@ public sealed class ReeveDriver : IAsyncDisposable
             await _loop.PostAsync(now => Step(now, () => _machine.Adopt(now, subscription.Entries, _outbox)), _stopping.Token);
             try
             {
-                await foreach (var verdict in subscription.Following.ReadAllAsync(_stopping.Token))
-                    await _loop.PostAsync(now => Step(now, () => _machine.Hear(now, verdict, _outbox)), _stopping.Token);
+                while (await subscription.Following.WaitToReadAsync(_stopping.Token))
+                {
+                    List<Verdict> verdicts = [];
+                    while (verdicts.Count < MaxVerdictsAtOnce && subscription.Following.TryRead(out var verdict))
+                        verdicts.Add(verdict);
+                    await _loop.PostAsync(now => Step(now, () => _machine.Hear(now, verdicts, _outbox)), _stopping.Token);
+                    // What comes meanwhile waits outside, to be one step: views and watches would wait behind each.
+                    await _loop.SettleAsync();
+                }
                 return;
             }
             catch (FellBehindException)

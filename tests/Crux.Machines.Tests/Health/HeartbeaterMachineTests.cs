@@ -167,6 +167,17 @@ public sealed class HeartbeaterMachineTests
     }
 
     [Fact]
+    public void A_former_life_under_the_same_id_does_not_take_the_point_along()
+    {
+        Beat(0, 1, Point("galumph2_3", 4000));
+        Beat(1, 2, Point("galumph2_3", 4000) with { Address = "0.0.0.0:5000" });
+        Beat(2, 1, Point("galumph2_3", 4000) with { Status = ServiceStatus.Draining });
+        Run(3, now => _machine.Goodbye(now, new(1), _outbox));
+
+        Assert.Equal(5000, Assert.Single(_machine.Entries).Address.Port);
+    }
+
+    [Fact]
     public void Validity_is_clamped_to_what_a_heartbeater_can_judge()
     {
         Beat(0, 1, Point("galumph2_3", 4000) with { ValidFor = TimeSpan.FromDays(-1) });

@@ -57,6 +57,23 @@ public sealed class PartialViewTests
         Assert.Equal((true, isMember ? 1 : 0), (outbox.Answers[^1].Answer!.IsComplete, outbox.Answers[^1].Answer!.Ranked.Offered.Length));
     }
 
+    /// <summary>They went with its old record, and nobody fetched the name of the new one: that is done for nodes that have entries.</summary>
+    [Fact]
+    public void What_a_node_runs_at_its_new_address_outlasts_the_record_of_its_old_one()
+    {
+        var (reeve, outbox) = (new ReeveMachine(Start, 1, View(1, 2), new ReeveOptions()), new ReeveOutbox());
+        Assert.True(reeve.Ask(Start, Selector.Parse("web1"), outbox));
+        reeve.Attach(Start, outbox);
+        var moved = Group.Entry(2, "web1_1", "new") with { Address = Group.Node(9).Address };
+        reeve.Take(Start, new UpdatePush(Token, 1) { Upserts = [Group.Entry(2, "web1_1", "old"), moved] }, outbox);
+
+        reeve.See(Start, View(1), outbox);
+        Assert.Equal([moved], reeve.Known);
+        Assert.Empty(outbox.Answers[^1].Answer!.Ranked.Offered);
+        reeve.See(Start, View(1, 2), outbox);
+        Assert.Single(outbox.Answers[^1].Answer!.Ranked.Offered);
+    }
+
     private static GroupSnapshot View(params int[] named) => Group.Of([.. named.Select(number => Group.Node(number))]) with { Size = Size, Leader = Group.Id(1), Token = Token };
 
     private void Attend(StewardMachine steward, int number)

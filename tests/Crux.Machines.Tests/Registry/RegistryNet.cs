@@ -242,7 +242,7 @@ internal sealed class RegistryNet
         step();
         var verdicts = _health.Verdicts.ToList();
         foreach (var verdict in verdicts)
-            Reeve(site, () => site.Reeve.Hear(Now, verdict, _reeve));
+            Reeve(site, () => site.Reeve.Hear(Now, [verdict], _reeve));
     }
 
     private void Reeve(RegistrySite site, Action step)

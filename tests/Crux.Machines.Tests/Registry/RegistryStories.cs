@@ -300,8 +300,7 @@ public sealed class RegistryStories
         var net = Led(2);
         net.Settle();
         var entries = Enumerable.Range(0, 2500).Select(i => Group.Entry(2, "galumph2_3", $"id{i:D5}", (ushort)(1000 + i))).ToList();
-        foreach (var entry in entries)
-            net[2].Reeve.Hear(net.Now, new Verdict(0, VerdictKind.Up, entry, "test"), new ReeveOutbox());
+        net[2].Reeve.Hear(net.Now, entries.Select(entry => new Verdict(0, VerdictKind.Up, entry, "test")), new ReeveOutbox());
         net.Break(net[2].Link!);
         net.Settle();
         Assert.Equal(2500, net[1].Steward!.Count);
