@@ -15,6 +15,9 @@ public static class LocalHosting
     /// <summary>How large a message of a local process may be: enough for a thousand points with labels. Not more, for an empty point takes two bytes on the wire and hundreds in memory.</summary>
     public const int MaxMessageBytes = 2 * 1024 * 1024;
 
+    /// <summary>How large a question may be: the longest names 65 services and a key. It is kept for as long as its stream is open, with whatever pads it.</summary>
+    public const int MaxQuestionBytes = 16 * 1024;
+
     /// <summary>How large an answer may be: a whole registry comes in one, and who asks must take as much.</summary>
     public const int MaxAnswerBytes = 64 * 1024 * 1024;
 
@@ -38,7 +41,9 @@ public static class LocalHosting
         services.TryAddSingleton<OperatorEvents>();
         services.AddGrpc()
             .AddServiceOptions<HeartbeaterService>(options => options.MaxReceiveMessageSize = MaxMessageBytes)
-            .AddServiceOptions<ReeveService>(options => options.MaxSendMessageSize = MaxAnswerBytes);
+            .AddServiceOptions<GroupHealthService>(options => options.MaxReceiveMessageSize = MaxQuestionBytes)
+            .AddServiceOptions<HealthDeskService>(options => options.MaxReceiveMessageSize = MaxQuestionBytes)
+            .AddServiceOptions<ReeveService>(options => (options.MaxReceiveMessageSize, options.MaxSendMessageSize) = (MaxQuestionBytes, MaxAnswerBytes));
         return services;
     }
 

@@ -20,6 +20,8 @@ internal sealed class HeartbeaterService(HeartbeaterDriver driver, ILocalNames n
                     await driver.GoodbyeAsync(process, life.Token);
                 // A million empty points fit into one message, and to ask whose a name is reads files: one more than may be is enough to refuse them all.
                 var sent = request.Points.Take(driver.MaxPoints + 1).ToList();
+                // The others are not kept for as long as the caller likes to wait with reading.
+                request.Points.Clear();
                 var foreign = sent.Where(_ => sent.Count <= driver.MaxPoints).Select(point => point.Instance).Distinct().ToDictionary(name => name, name => names.FindProblem(context, name)?.TrimEnd('.'), StringComparer.Ordinal);
                 var points = sent.Where(point => foreign.GetValueOrDefault(point.Instance) is null).Select(HealthShape.Read).ToList();
                 var refused = request.Goodbye ? [] : await driver.BeatAsync(process, points, life.Token);

@@ -13,18 +13,29 @@ internal sealed class SelectorShares(Predicate<Selector> isFollowed)
     private const int MaxUsers = 1_024;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<uint, HashSet<Selector>> _byUser = [];
+
+    /// <summary>Of each user, the selectors with how many calls for them are under way: those may not be followed yet, and will be.</summary>
+    private readonly Dictionary<uint, Dictionary<Selector, int>> _byUser = [];
 
     /// <summary>Has one more followed for the caller's user, or refuses the call.</summary>
     public void Take(ServerCallContext context, Selector selector)
     {
-        if (context.GetHttpContext().Features.Get<LocalUser>() is { Id: var user } && !TryTake(user, selector))
+        var call = context.GetHttpContext();
+        if (call.Features.Get<LocalUser>() is not { Id: var user })
+            return;
+        if (!TryTake(user, selector, out var asking))
             throw RpcFault.Exhausted($"{MaxPerUser} selectors are followed for the processes of user {user}, and that is the most of one user: ask again in a minute.");
+        if (asking is not null)
+            call.Response.RegisterForDispose(asking);
     }
 
     /// <summary>Whether one more may be followed for this user.</summary>
-    public bool TryTake(uint user, Selector selector)
+    /// <param name="user">Who asks.</param>
+    /// <param name="selector">For what.</param>
+    /// <param name="asking">To be disposed when the call is over; null where nothing was counted.</param>
+    public bool TryTake(uint user, Selector selector, out IDisposable? asking)
     {
+        asking = null;
         if (isFollowed(selector))
             return true;
         lock (_gate)
@@ -38,8 +49,12 @@ internal sealed class SelectorShares(Predicate<Selector> isFollowed)
                 _byUser.Add(user, taken = []);
             }
             if (taken.Count >= MaxPerUser)
-                taken.RemoveWhere(selector => !isFollowed(selector));
-            return taken.Contains(selector) || (taken.Count < MaxPerUser && taken.Add(selector));
+                Forget(taken);
+            if (taken.Count >= MaxPerUser && !taken.ContainsKey(selector))
+                return false;
+            taken[selector] = taken.GetValueOrDefault(selector) + 1;
+            asking = new Asking(_gate, taken, selector);
+            return true;
         }
     }
 
@@ -47,9 +62,27 @@ internal sealed class SelectorShares(Predicate<Selector> isFollowed)
     {
         foreach (var (user, taken) in _byUser)
         {
-            taken.RemoveWhere(selector => !isFollowed(selector));
+            Forget(taken);
             if (taken.Count == 0)
                 _byUser.Remove(user);
+        }
+    }
+
+    private void Forget(Dictionary<Selector, int> taken)
+    {
+        foreach (var (selector, calls) in taken)
+        {
+            if (calls == 0 && !isFollowed(selector))
+                taken.Remove(selector);
+        }
+    }
+
+    private sealed class Asking(Lock gate, Dictionary<Selector, int> taken, Selector selector) : IDisposable
+    {
+        public void Dispose()
+        {
+            lock (gate)
+                taken[selector]--;
         }
     }
 }

@@ -27,6 +27,18 @@ public sealed class ReeveServiceTests
         Assert.Empty((await NextAsync(watch)).Offers);
     }
 
+    /// <summary>Each stream kept up to 4 MB of fields that nobody knows.</summary>
+    [Fact]
+    public async Task A_question_that_is_padded_is_not_kept()
+    {
+        await using var node = await TestNode.StartAsync();
+        var request = new WatchRequest { Selector = new Protos.Selector { Api = "galumph2" } };
+        request.MergeFrom(new EnrollRequest { Destination = ByteString.CopyFrom(new byte[LocalHosting.MaxQuestionBytes]) }.ToByteArray());
+        using var watch = node.ReeveClient.Watch(request, cancellationToken: Quit);
+
+        Assert.Equal(StatusCode.ResourceExhausted, (await Assert.ThrowsAsync<RpcException>(() => NextAsync(watch))).StatusCode);
+    }
+
     [Fact]
     public async Task Find_answers_from_the_cache_and_says_that_steward_is_away()
     {
@@ -109,7 +121,7 @@ public sealed class ReeveServiceTests
     {
         await using var node = await TestNode.StartAsync();
         using var wrong = ECDsa.Create(ECCurve.NamedCurves.nistP384);
-        foreach (var bytes in new[] { [], new byte[91], new byte[100_000], wrong.ExportSubjectPublicKeyInfo() })
+        foreach (var bytes in new[] { [], new byte[91], new byte[10_000], wrong.ExportSubjectPublicKeyInfo() })
         {
             var fault = await Assert.ThrowsAsync<RpcException>(() => node.ReeveClient.EnrollAsync(
                 new EnrollRequest { Service = "galumph2_3", PublicKey = ByteString.CopyFrom(bytes) }, cancellationToken: Quit).ResponseAsync);

@@ -21,12 +21,27 @@ public sealed class SelectorSharesTests
         Assert.False(Take(shares, followed, 1, "guess7"));
     }
 
+    /// <summary>Each call made room by forgetting those before it, which the reeve had not come to yet.</summary>
+    [Fact]
+    public void What_is_asked_for_counts_before_it_is_followed_and_no_longer_where_nothing_came_of_it()
+    {
+        var shares = new SelectorShares(_ => false);
+        IDisposable? last = null;
+        for (var i = 0; i < SelectorShares.MaxPerUser; i++)
+            Assert.True(shares.TryTake(1, Selector.Parse($"guess{i}"), out last));
+
+        Assert.False(shares.TryTake(1, Selector.Parse("another"), out _));
+        last!.Dispose();
+        Assert.True(shares.TryTake(1, Selector.Parse("another"), out _));
+    }
+
     private static bool Take(SelectorShares shares, HashSet<Selector> followed, uint user, string name)
     {
         var selector = Selector.Parse(name);
-        if (!shares.TryTake(user, selector))
+        if (!shares.TryTake(user, selector, out var asking))
             return false;
         followed.Add(selector);
+        asking?.Dispose();
         return true;
     }
 }
