@@ -15,6 +15,9 @@ internal sealed class Caller : IDisposable
     private static readonly TimeSpan ReportPeriod = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(20);
 
+    /// <summary>The first calls may wait for a whole flock to start.</summary>
+    private static readonly TimeSpan FirstCallDeadline = TimeSpan.FromSeconds(40);
+
     private readonly ConcurrentDictionary<string, long> _servedBy = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<string> _problems = new();
     private readonly MeterListener _meter = new();
@@ -59,7 +62,7 @@ internal sealed class Caller : IDisposable
         {
             try
             {
-                var options = new CallOptions(deadline: DateTime.UtcNow + CallDeadline);
+                var options = new CallOptions(deadline: DateTime.UtcNow + (Volatile.Read(ref _firstAnswerAt) == 0 ? FirstCallDeadline : CallDeadline));
                 var servedBy = _register
                     ? (await client.RegisterAsync(new GalumphInstance { Name = $"caller{loop}" }, options)).ServedBy
                     : (await client.TableAsync(new TableRequest(), options)).ServedBy;
