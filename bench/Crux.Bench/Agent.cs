@@ -32,7 +32,10 @@ internal sealed class Agent(AgentKind kind, LabHost host, LabProcess process) : 
     public List<string> Gone { get; } = [];
 
     /// <summary>Whether its ports are open: both kinds take one number for datagrams and for streams.</summary>
-    public bool Listens => Has("udp", "") && Has("tcp", ListeningState);
+    public bool Listens => Hears && Has("tcp", ListeningState);
+
+    /// <summary>Whether its port for datagrams is open. A fulcrum looks for its flock from then on, long before it serves streams.</summary>
+    public bool Hears => Has("udp", "");
 
     /// <summary>What its host's interface has sent: bytes with Ethernet headers, and packets.</summary>
     public (long Bytes, long Packets) Sent

@@ -35,7 +35,7 @@ internal static class Contest
     private static Task<ContestResult> RunOnceAsync(AgentKind kind, int hosts, int lossPercent, bool onlyStart, CancellationToken cancellationToken) =>
         WithAgentsAsync(kind, hosts, lossPercent, (agents, listening) => MeasureAsync(agents, listening, onlyStart, cancellationToken), cancellationToken);
 
-    /// <summary>Starts them on fresh hosts, hands them to <paramref name="measure"/> with the time that it took to open all ports, and ends them.</summary>
+    /// <summary>Starts them on fresh hosts, hands them to <paramref name="measure"/> with the time that it took to open all ports for datagrams, and ends them.</summary>
     public static async Task<T> WithAgentsAsync<T>(AgentKind kind, int hosts, int lossPercent, Func<List<Agent>, TimeSpan, Task<T>> measure, CancellationToken cancellationToken)
     {
         await using var lab = await NetLab.CreateAsync(hosts, cancellationToken);
@@ -68,7 +68,7 @@ internal static class Contest
             var most = kind.HasSeed && agents.Count == 1 ? 0 : StartsAtOnce - 1;
             await WhenAsync(agents, ListenLimit, () => Waiting(starting) <= most, cancellationToken);
         }
-        await WhenAsync(agents, ListenLimit, () => Waiting(starting) == 0, cancellationToken);
+        await WhenAsync(agents, ListenLimit, () => starting.TrueForAll(agent => agent.Hears), cancellationToken);
     }
 
     // A socket that is open stays open: each is looked for until it is there.
