@@ -22,7 +22,7 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
             .AppendLine("# flock").AppendLine()
             .AppendLine("The flock's figures in the simulator. Frames carry a hash in the place of AES-GCM, but in cold-1k-aes, and signatures one in the place of ECDSA; every")
             .AppendLine("seed is watched by all invariants for as long as it runs; those of rest (one view, the dead gone, parts merged) speak up after a minute of calm, which")
-            .AppendLine("cold starts and crashes of ten thousand end before. Times count from the last boot, or from what was done. p99 and worst are by nearest rank over the")
+            .AppendLine("most cold starts, crashes and healings end before: those have to be at rest when they end. Times count from the last boot, or from what was done. p99 and worst are by nearest rank over the")
             .AppendLine("seeds that ran; of fewer than a hundred there is no p99. Crashes, partitions, sick nodes and long rests begin with a settled flock (docs/simulator.md), cold starts don't.")
             .AppendLine("What goes out *per node* is the mean over the nodes of a run; `crux sim run --json` has their median, p99 and greatest.").AppendLine()
             .AppendLine("*Adopted*: run by former code, and counted because those that ran again under this one had the same trace hash and figures (docs/adr/0030); `flock.json` names them.")
@@ -78,7 +78,7 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
         var ran = runs.Select(run => run.Seed).ToHashSet();
         var isAll = Enumerable.Range(1, target.Seeds).All(seed => ran.Contains((ulong)seed))
             && runs.Sum(run => run.NodeSeconds) >= target.NodeSeconds;
-        var isHeld = measured.Count == runs.Count && runs.Count > 0 && runs.All(run => run.Broken.Count == 0) && target.Counts switch
+        var isHeld = measured.Count == runs.Count && runs.Count > 0 && runs.All(run => run.Broken.Count == 0 && !run.Failed.Any(FellApart)) && target.Counts switch
         {
             Counts.Sum => measured.Sum() <= target.Limit,
             Counts.Least => measured.Min() >= target.Limit,
@@ -98,6 +98,9 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
             BrokenAmong(runs),
             runs.Count == 0 ? "not known" : (!isHeld ? "**no**" : isAll ? "yes" : "so far") + (isFormer ? ", formerly" : ""));
     }
+
+    // Being late has rows of its own, which a percentile may forgive. These have none, and a time is worth nothing where what it led to did not last.
+    private static bool FellApart(string failure) => failure.Split(':')[0] is "rest" or "viewChanges" or "leaderChanges";
 
     // Real time is the time of the code that truly ran, whoever adopted the history.
     private (IReadOnlyList<SavedRun> Runs, bool AreFormer) RunsFor(Target target, Batch batch)

@@ -1,3 +1,4 @@
+using Crux.Simulator.Invariants;
 using Crux.Simulator.Scenarios;
 using Crux.Simulator.Scenarios.Running;
 
@@ -34,12 +35,16 @@ internal static class Targets
         FalseEvictions("rest-bursts", "bursts of up to 40 % of any 4 s"),
         Of("80 % inbound loss on 1 %: removed, 1k", "sick-deaf", 20, Counts.P99, 15, "s", run => Awaited(run, "removed")),
         Of("flip-flop on 1 %: removed, 1k", "sick-flip-flop", 20, Counts.P99, 15, "s", run => Awaited(run, "removed")),
+        Of("80 % inbound loss on 1 %: comebacks of one of them", "sick-deaf", 20, Counts.Worst, 1, "", run => run.Comebacks),
+        Of("flip-flop on 1 %: comebacks of one of them", "sick-flip-flop", 20, Counts.Worst, 1, "", run => run.Comebacks),
         Of("healthy nodes evicted meanwhile", "sick-flip-flop", 20, Counts.Sum, 0, "", run => run.EvictionsFalse),
         FencedChange(0.01, 7), FencedChange(0.3, 12),
+        .. CutOff(0.01), .. CutOff(0.3),
         Of("a leader crashes: all follow another, 100 nodes", "leader-crash", 100, Counts.P99, 7, "s", run => Awaited(run, "successor")),
         Of("the leader stands still: a successor, 100 nodes", "leader-pause", 100, Counts.P99, 7, "s", run => Awaited(run, "successor")),
         .. Heal("two 5k halves heal", "partition-heal-10k", 10), .. Heal("two 5k halves heal after an hour", "partition-hour-10k", 1),
         .. Heal("two halves of 500 heal", "partition-heal", 10),
+        FencedHeal("two 5k halves heal", "partition-heal-10k", 1), FencedHeal("two halves of 500 heal", "partition-heal", 10),
         .. Keys("a day, 1k", "keys-day", 2_160, 1_000_000), .. Keys("half an hour, 10k", "keys-10k", 44, 100_000),
         Of("two flocks cross-wired: views that change, 2 x 50", "cross-wired", 100, Counts.Worst, 0, "", run => run.ViewChanges),
         Of("two sealed flocks cross-wired: views that change, 2 x 50", "cross-wired-sealed", 10_000, Counts.Worst, 0, "", run => run.ViewChanges),
@@ -50,6 +55,7 @@ internal static class Targets
         Of("all take 33 datagrams/s at most from their start: a fenced leader, 10 nodes", "starved-start", 100, Counts.Worst, 120, "s", run => Awaited(run, "fencedLeader")),
         Of("a write takes up to 1.6 s, a datagram 0.6 s: a fenced leader, 10 nodes", "slow-disks", 300, Counts.P99, 10, "s", run => Awaited(run, "fencedLeader")),
         Of("a write takes up to 1.6 s, a datagram 0.6 s: a successor, 10 nodes", "slow-disks", 300, Counts.P99, 30, "s", run => Awaited(run, "successor")),
+        Of("500 come to one at once: a node's busiest second", "one-contact", 10, Counts.Worst, 1_500_000, "B", run => run.PeakBytesPerSecond.Max),
         Of("garbage at 20 times what a node can take, 20 % loss: views that change, 30 nodes", "flood-overrun", 100, Counts.Worst, 0, "", run => run.ViewChanges),
         Of("garbage at 50,000/s at one node: views that change, 50 nodes", "garbage-flood", 5, Counts.Worst, 0, "", run => run.ViewChanges),
     ];
@@ -91,8 +97,32 @@ internal static class Targets
     private static IEnumerable<Target> Heal(string what, string name, int seeds) =>
     [
         Of($"{what}: one view", name, seeds, Counts.Worst, 5, "s", run => Awaited(run, "oneView")),
-        Of($"{what}: one leader", name, seeds, Counts.Worst, 8, "s", run => Awaited(run, "oneView") + Awaited(run, "oneLeader")),
+        Of($"{what}: one leader", name, seeds, Counts.Worst, 8, "s", ToOneLeader),
     ];
+
+    // The leader of those rows is the one that all follow, elected or not.
+    private static Target FencedHeal(string what, string name, int seeds)
+    {
+        var target = Of($"{what}: one fenced leader", name, seeds, Counts.Worst, 8, "s", ToOneLeader);
+        return target with
+        {
+            Scenario = target.Scenario with
+            {
+                Name = $"{name}-fenced",
+                Timeline = [.. target.Scenario.Timeline.Select(step => step.Name == "oneLeader" ? step with { Goal = Goal.FencedLeader, Within = TimeSpan.FromMinutes(1) } : step)],
+            },
+        };
+    }
+
+    private static double? ToOneLeader(RunResult run) => Awaited(run, "oneView") + Awaited(run, "oneLeader");
+
+    // Where no other was elected, leases had no chance to overlap.
+    private static IEnumerable<Target> CutOff(double loss)
+    {
+        var what = FormattableString.Invariant($"the leader is cut off and runs on, 100 nodes, {100 * loss} % loss");
+        yield return With(Of($"{what}: leases that overlap", "leader-cut-off", 100, Counts.Worst, 0, "", run => run.Violations.Count(it => it.Invariant == Invariant.OneLease)), 100, loss);
+        yield return With(Of($"{what}: successors", "leader-cut-off", 100, Counts.Least, 1, "", run => run.LeaderChanges), 100, loss);
+    }
 
     private static Target Crash(double loss, double limit) => With(
         Of(FormattableString.Invariant($"a crash known to all, 1k, {100 * loss} % loss"), "crash-one", 30, Counts.Worst, limit, "s", run => Awaited(run, "crashKnown")),

@@ -206,6 +206,7 @@ public sealed partial class FlockSimulation
     public void SetLoss(int node, double inbound, double outbound)
     {
         (_nodes[node].LossIn, _nodes[node].LossOut) = (inbound, outbound);
+        Comebacks.Examine(_nodes[node]);
         _nodes[node].DisturbedAt = _now;
         Links.Touch();
     }
@@ -214,6 +215,7 @@ public sealed partial class FlockSimulation
     internal void SetFlipFlop(int node, bool flips)
     {
         _nodes[node].FlipFlops = flips;
+        Comebacks.Examine(_nodes[node]);
         _nodes[node].DisturbedAt = _now;
         Links.Touch();
     }

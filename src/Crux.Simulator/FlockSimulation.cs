@@ -108,6 +108,8 @@ public sealed partial class FlockSimulation : IDisposable
 
     internal MembershipInvariants Membership => _membership;
 
+    internal Comebacks Comebacks { get; } = new();
+
     internal RestInvariants Rest => _rest;
 
     internal BoundsInvariants Bounds => _bounds;

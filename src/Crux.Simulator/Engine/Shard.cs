@@ -204,6 +204,7 @@ internal sealed partial class Shard
     {
         if (_world.FalsifiesLives is { } falsify)
             change = falsify(node.Index, change);
+        _world.Comebacks.Note(node, change);
         var membership = _world.Membership;
         if (membership.Breach(node, change, Now) is var (invariant, what))
             Broken(invariant, what);

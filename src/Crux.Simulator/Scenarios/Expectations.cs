@@ -27,6 +27,9 @@ public sealed record Expectations
     /// <summary>Most evictions of healthy nodes. Default 0.</summary>
     public int FalseEvictions { get; init; }
 
+    /// <summary>Most times that a node which hears or says too little comes back into a healthy view, while it is so.</summary>
+    public int? Comebacks { get; init; }
+
     /// <summary>Fewest turns of transient keys.</summary>
     public int? LeastRotations { get; init; }
 

@@ -94,6 +94,16 @@ public sealed class ReportTests : IDisposable
         Assert.Equal("3 of 30 | 0 | so far", Row(View));
     }
 
+    [Theory]
+    [InlineData("rest: at the end node3 reaches 9 of 10 nodes", "**no**")]
+    [InlineData("leaderChanges: 2, expected at most 1", "**no**")]
+    [InlineData("provisionalLeader: 2.60 s, expected within 2.5 s", "yes")]
+    public void A_time_holds_only_where_what_it_led_to_has_lasted(string failure, string held)
+    {
+        Add(Seeds(30), run => run.Seed == 7 ? run with { Failed = [failure] } : run);
+        Assert.EndsWith($"| {held}", Row(View), StringComparison.Ordinal);
+    }
+
     private static IEnumerable<ulong> Seeds(int count) => Enumerable.Range(1, count).Select(seed => (ulong)seed);
 
     private static SortedDictionary<string, double?> Figures(double all)

@@ -61,6 +61,17 @@ public sealed class EmptyPassTests
         Assert.Equal(loss, run.World.Network.Loss);
     }
 
+    /// <summary>Nothing counted them.</summary>
+    [Fact]
+    public void Comebacks_of_a_node_that_is_still_sick_are_counted()
+    {
+        var result = Run("""
+            { "nodes": 6, "start": "settled", "runOn": "0s", "expect": { "comebacks": 0, "rest": false },
+              "timeline": [{ "do": "await" }, { "do": "flipFlop", "after": "5s" }, { "do": "wait", "after": "100s" }] }
+            """);
+        Assert.Equal(["comebacks: 1, expected at most 0"], result.Failures);
+    }
+
     [Fact]
     public void Each_of_two_waits_of_one_name_is_a_figure()
     {

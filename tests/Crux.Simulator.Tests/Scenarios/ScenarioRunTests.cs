@@ -19,6 +19,7 @@ public sealed class ScenarioRunTests
     [InlineData("leader-pause", 60)]
     [InlineData("clone", 50)]
     [InlineData("leader-crash", 20)]
+    [InlineData("leader-cut-off", 20)]
     [InlineData("long-rest", 12)]
     [InlineData("crash-one", 60)]
     [InlineData("address-reuse", 30)]

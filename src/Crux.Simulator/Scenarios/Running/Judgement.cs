@@ -16,6 +16,7 @@ internal static class Judgement
             AtMost("leaderChanges", result.LeaderChanges, expect.LeaderChanges),
             AtMost("viewChanges", result.ViewChanges, expect.ViewChanges),
             AtMost("falseEvictions", result.EvictionsFalse, expect.FalseEvictions),
+            AtMost("comebacks", result.Comebacks, expect.Comebacks),
             AtLeast("leastRotations", result.Keys.Rotations, expect.LeastRotations),
             AtLeast("leastReplays", result.Keys.Replays, expect.LeastReplays),
             AtMost("coldBytes", result.ColdStart?.Bytes.Mean, expect.ColdBytes),

@@ -50,6 +50,9 @@ public sealed record RunResult
     /// <summary>Evictions of healthy nodes.</summary>
     public int EvictionsFalse { get; init; }
 
+    /// <summary>The most times that a node which hears or says too little came back into a healthy view, while it was so.</summary>
+    public int Comebacks { get; init; }
+
     /// <summary>How the flock's keys turned, and what was tried against them.</summary>
     public KeyFigures Keys { get; init; } = KeyFigures.None;
 

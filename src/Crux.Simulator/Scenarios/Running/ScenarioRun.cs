@@ -237,6 +237,7 @@ public sealed class ScenarioRun
             LeaderChanges = _chronicle.LeaderChanges,
             EvictionsTrue = _world.Membership.TrueEvictions,
             EvictionsFalse = _world.Membership.FalseEvictions,
+            Comebacks = _world.Comebacks.Most,
             Keys = _keys.Conclude(_operator.Ordered),
             ColdStart = _measures.ColdStart,
             Steady = _measures.Steady,

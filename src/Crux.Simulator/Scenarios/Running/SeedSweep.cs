@@ -44,6 +44,7 @@ public static class SeedSweep
             ("settledSizes", run => run.SettledSizes.Count),
             ("leaderChanges", run => run.LeaderChanges),
             ("evictionsFalse", run => run.EvictionsFalse),
+            ("comebacks", run => run.Comebacks),
             ("coldStart.bytes", run => run.ColdStart?.Bytes.Max),
             ("coldStart.datagrams", run => run.ColdStart?.Datagrams.Max),
             ("steady.bytesWithHeaders", run => run.Steady?.BytesWithHeaders.Mean),
