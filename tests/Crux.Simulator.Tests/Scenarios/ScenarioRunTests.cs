@@ -139,6 +139,20 @@ public sealed class ScenarioRunTests
         AssertHeld(result);
     }
 
+    /// <summary>It asked the other voters for their votes thirty times a second, and those who watched it took that for signs of life.</summary>
+    [Theory, InlineData(3), InlineData(18), InlineData(19), InlineData(22)]
+    public void A_leader_that_goes_deaf_is_given_up_though_voters_watch_it(ulong seed) => AssertHeld(Run("""
+        { "nodes": 20, "density": 0.1, "powerOn": { "over": "1s" }, "timeline": [
+          { "do": "await", "what": "fencedLeader" }, { "do": "loss", "nodes": "leader", "inbound": 1, "after": "5s" }, { "do": "await", "what": "fullView", "within": "15s" }] }
+        """, seed));
+
+    /// <summary>It heard too few words of its eviction to believe them, took a new life each time, and was let in whenever the time of a proof was over.</summary>
+    [Theory, InlineData(1), InlineData(2), InlineData(3), InlineData(4)]
+    public void Who_hears_one_datagram_in_a_hundred_comes_back_once_at_most(ulong seed) => AssertHeld(Run("""
+        { "nodes": 20, "start": "settled", "runOn": "240s", "restWithin": "1h", "expect": { "comebacks": 1, "rest": false },
+          "timeline": [{ "do": "await", "what": "fencedLeader" }, { "do": "loss", "inbound": 0.99, "after": "5s" }] }
+        """, seed));
+
     /// <summary>The two in some ten thousand that were too late: in one nobody found a stranger for 5 s, in the other nobody told one node for 24 s.</summary>
     [Theory]
     [InlineData(2961)]

@@ -74,6 +74,9 @@ internal sealed class ElectionDesk
     // While it stood, this node outbid a rival, or yielded to one, in a later term than that in which it was then elected.
     private bool IsOutgrown => _election.Mandate!.Term < _leadership.LeastFencedTerm;
 
+    // It may be deaf. Voters would take its asking for signs of life, and where they are its observers it would never be given up.
+    private bool HasLostAll => _state.View is { ReachableCount: 1, LiveCount: > 1 };
+
     private bool IsHeld => _state.Options.MaxVoters > 0;
 
     /// <summary>Takes a message of a voter, a candidate or a leader; false where it can't be one.</summary>
@@ -232,6 +235,8 @@ internal sealed class ElectionDesk
             Write(_asked = _election.Written);
         foreach (var (to, message) in _election.Letters)
         {
+            if (message.Kind == ElectionMessageKind.Canvass && HasLostAll)
+                continue;
             if (!_state.View.TryGet(Roll.Places.Find(to) ?? to.Address, out var record) || !record.IsLive)
                 continue;
             var writer = _mail.Write((MessageKind)message.Kind);

@@ -63,7 +63,7 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
     /// <summary>This node was evicted, or finds out whether: it takes no new life to answer what is said.</summary>
     public Func<bool>? IsOut { get; set; }
 
-    /// <summary>News of this node's own end, and who brought it: true where it is found out first whether that is so.</summary>
+    /// <summary>What is said of this node, and who brought it: true where it is found out first whether it was evicted.</summary>
     public Func<MemberRecord, NetAddress, bool>? AsksFirst { get; set; }
 
     /// <summary>When the view last changed.</summary>
@@ -164,7 +164,7 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
     {
         if (record.Address == state.Self.Address)
         {
-            if (record.Status != RecordStatus.Evicted || AsksFirst?.Invoke(record, informant) != true)
+            if (AsksFirst?.Invoke(record, informant) != true)
                 Refute(record);
             return;
         }

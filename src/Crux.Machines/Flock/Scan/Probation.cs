@@ -68,6 +68,7 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
     private Instant _answeredAt;
     private Instant _heardAt;
     private Instant _roundDue;
+    private Instant _waryUntil;
     private bool _isOut;
     private int _sent;
     private int _answered;
@@ -85,16 +86,18 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
             Hear(from, held, proof);
         else if (held is { Status: RecordStatus.Evicted } verdict && proof > TimeSpan.Zero && verdict.Incarnation >= state.Me.Record.Incarnation && IsOneOfMine(from))
             Begin(verdict, from, proof);
+        else if (held is { } word && IsWaryOf(word, from))
+            Begin(word, from, proof);
         return IsUnderWay;
     }
 
     /// <summary>
-    /// A member passes on that this node was evicted. One that hears badly is likely to have been: it asks, as if it had been told when it
-    /// introduced itself, before it answers by a new life. True where it does.
+    /// A member passes on something of this node. One that hears badly, or was out of late, is likely to have been evicted: it asks, as if it had been
+    /// told so when it introduced itself, before it answers by a new life. True where it does.
     /// </summary>
     public bool AsksFirst(MemberRecord verdict, NetAddress from)
     {
-        if (!IsUnderWay && state.Now < state.HearsPoorlyUntil && verdict.IsSameBoot(state.Me.Record) && verdict.CompareTo(state.Me.Record) > 0 && IsOneOfMine(from))
+        if (!IsUnderWay && (IsWaryOf(verdict, from) || (verdict.Status == RecordStatus.Evicted && state.Now < state.HearsPoorlyUntil && IsNews(verdict) && IsOneOfMine(from))))
             Begin(verdict, from, TimeSpan.Zero);
         return IsUnderWay;
     }
@@ -110,6 +113,21 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
         for (var i = 0; i < HellosPerRound; i++, _sent++)
             introductions.Hello(_asked[_turn++ % _asked.Count], Reach.Proven);
     }
+
+    private int Against => _words.Values.Count(isOut => isOut);
+
+    // By those that answer at all: the others that are asked may be dead.
+    private bool IsAnsweredBadly => _answered * _asked.Count < Well * _sent * _words.Count;
+
+    // Others remember that it was out, and want a long proof now; a life that it took without one would only be put off there, and then come in unproved.
+    private bool IsWary => state.Now < _waryUntil;
+
+    private bool IsNews(MemberRecord word) => word.IsSameBoot(state.Me.Record) && word.CompareTo(state.Me.Record) > 0;
+
+    // Where it has lost most of the flock again, the first word may be of a fellow in sickness, who holds everybody for unreachable.
+    // Only a member's counts: parts of a small flock that have evicted each other merge at once, and a stranger moves nobody's life.
+    private bool IsWaryOf(MemberRecord word, NetAddress from) => IsWary && IsNews(word) && state.View.IsLive(from)
+        && (word.Status == RecordStatus.Evicted || (word.Status == RecordStatus.Unreachable && 2 * state.View.ReachableCount < state.View.LiveCount));
 
     // Who lives in another part of what was one flock speaks for that part only, also in the moment after it came back: there it is the usual merging.
     private bool IsOneOfMine(NetAddress from) => IsCompanion(from) || !state.View.Reachable.Any(member => IsCompanion(member.Address));
@@ -177,13 +195,13 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
 
     private void Decide()
     {
-        var against = _words.Values.Count(isOut => isOut);
+        var against = Against;
         var asked = state.Now - _begunAt;
         var isEnough = _words.Count >= Math.Min(EnoughWords, _asked.Count);
         if (2 * against <= _words.Count)
             DecideFor(asked, against, isEnough);
         else if (!_isOut && !isEnough)
-            End(asked >= AskingTime);
+            End(asked >= (IsWary && IsAnsweredBadly ? GivesUpAfter : AskingTime));
         else if (!_isOut)
             BeOut();
         if (IsUnderWay && _isOut && state.Now - _heardAt >= GivesUpAfter)
@@ -258,6 +276,8 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
             return;
         var verdict = _verdict!.Value;
         _verdict = null;
+        if (_isOut || 2 * Against > _words.Count)
+            _waryUntil = state.Now + Relapses.Memory;
         census.Refute(verdict);
         foreach (var member in _asked)
             introductions.Hello(member, Reach.Proven);

@@ -39,6 +39,47 @@ public sealed class ProbationStories
         Assert.False(flock.RunUntil(() => others.Exists(node => node.View.Find(sick.Id) is not null), TimeSpan.FromSeconds(150)), DiscoveryStories.Describe(flock));
     }
 
+    /// <summary>
+    /// Found by seed 2 of sick-flip-flop: the first whom it heard was another sick one, which held it for unreachable. It answered by a new life, above its
+    /// eviction, so that nobody's word of that meant it any more; and was taken in without a proof when the half minute was over.
+    /// </summary>
+    [Theory, InlineData(1), InlineData(2), InlineData(3)]
+    public void Two_that_go_deaf_again_do_not_help_each_other_around_their_proofs(ulong seed)
+    {
+        var flock = DepartureStories.Settled(24, seed);
+        TestNode[] sick = [flock.Nodes[3], flock.Nodes[4]];
+        foreach (var isDeaf in (bool[])[true, false, true])
+        {
+            Array.ForEach(sick, node => node.IsDeaf = isDeaf);
+            flock.Run(TimeSpan.FromSeconds(20));
+        }
+        bool IsSick(NetAddress address) => Array.Exists(sick, node => node.Address == address);
+        var between = 0;
+        flock.Filter = (from, to, _) => !IsSick(to) || (IsSick(from.Address) && ++between > 0);
+        Array.ForEach(sick, node => node.IsDeaf = false);
+        Assert.True(flock.RunUntil(() => between > 3, TimeSpan.FromSeconds(10)));
+        flock.Filter = null;
+
+        Assert.False(flock.RunUntil(() => Array.Exists(sick, node => flock.Nodes[0].View.Find(node.Id) is not null), TimeSpan.FromSeconds(25)));
+        Assert.True(flock.RunUntil(flock.IsAtOne, TimeSpan.FromSeconds(30)), DiscoveryStories.Describe(flock));
+    }
+
+    /// <summary>The dead one is asked too, so that two never have enough words; that is no bad hearing.</summary>
+    [Fact]
+    public void Two_that_are_left_of_three_find_each_other_soon_also_the_second_time()
+    {
+        var flock = DepartureStories.Settled(3, 1);
+        flock.Nodes[2].IsDead = true;
+        flock.Run(TimeSpan.FromSeconds(10));
+        for (var split = 0; split < 2; split++)
+        {
+            flock.Nodes[1].Island = 1;
+            flock.Run(TimeSpan.FromSeconds(40));
+            flock.Nodes[1].Island = 0;
+            Assert.True(flock.RunUntil(() => flock.Living.All(node => node.Alive == 2), TimeSpan.FromSeconds(15)), DiscoveryStories.Describe(flock));
+        }
+    }
+
     /// <summary>A host that has the flock file, and is no member, may answer first: that the node was evicted. Whoever answers next has a say, too.</summary>
     [Fact]
     public void One_stranger_s_word_does_not_keep_a_node_out_that_knows_nobody()
