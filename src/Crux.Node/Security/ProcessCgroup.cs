@@ -14,7 +14,8 @@ internal static class ProcessCgroup
     /// <exception cref="IOException">There is no such process.</exception>
     public static (string? Path, string Problem) Find(string file)
     {
-        foreach (var line in File.ReadLines(file))
+        // Not as .NET reads lines: the name of a cgroup of version 1 may hold a carriage return, and behind it a line of its maker's liking.
+        foreach (var line in File.ReadAllText(file).Split('\n'))
         {
             if (!line.StartsWith(Version2, StringComparison.Ordinal))
                 continue;

@@ -65,12 +65,16 @@ public sealed class KeyGenerations : IDisposable
     /// <summary>Turns a service's keys, or everybody's where none is named.</summary>
     /// <param name="service">A service or client; empty for all.</param>
     /// <param name="atOnce">The keys before count no more; otherwise the last ones do until the next turn.</param>
+    /// <param name="mayBeAll">Whether it may be a turn of everybody's: see <see cref="TurnsAll(string)"/>.</param>
     /// <exception cref="IOException">The turn can't be remembered, so there was none.</exception>
-    public KeyGeneration Turn(string service, bool atOnce)
+    /// <exception cref="InvalidOperationException">It would be one of everybody's, and may not.</exception>
+    public KeyGeneration Turn(string service, bool atOnce, bool mayBeAll = true)
     {
         lock (_gate)
         {
             var book = _book.Current;
+            if (!mayBeAll && TurnsAll(book, service))
+                throw new InvalidOperationException($"The keys of {MaxNamed} names were replaced one by one on this node, and that is the most: have all replaced, as root.");
             var number = book.Highest + 1;
             KeyGeneration Next(KeyGeneration before) => new(number, atOnce ? number : before.Number);
             // Whose keys have come to be of the same generation as everybody's needs no name any more: names are few.

@@ -12,18 +12,24 @@ internal sealed class KeyTurnsService(KeyGenerations generations, ILocalNames na
     {
         if (request.Service.Length > 0 && !NameRules.Holds(request.Service))
             throw RpcFault.Invalid($"The service whose keys are to be replaced needs {NameRules.InWords}: an instance, or a client's name.");
-        if (names.FindProblem(context, generations.TurnsAll(request.Service) ? TrustParty.Any : request.Service) is { } problem)
+        // Asked once: another call may take the last room for a name, and then this one was not let through for that.
+        var isForAll = generations.TurnsAll(request.Service);
+        if (names.FindProblem(context, isForAll ? TrustParty.Any : request.Service) is { } problem)
             throw RpcFault.Denied(problem);
-        if (generations.TurnsAll(request.Service) && context.GetHttpContext().Features.Get<LocalRole>() is { Role: < OperatorRole.Operate })
+        if (isForAll && context.GetHttpContext().Features.Get<LocalRole>() is { Role: < OperatorRole.Operate })
             throw RpcFault.Denied("To replace the keys of all services on this node takes the role 'operate': run it as root, or name a service.");
         try
         {
-            var turned = generations.Turn(request.Service, request.AtOnce);
+            var turned = generations.Turn(request.Service, request.AtOnce, isForAll);
             return Task.FromResult(new TurnKeysReply
             {
                 Generation = ToProto(request.Service, turned),
                 Unknown = request.Service.Length > 0 && generations.SignedFor.IsUnknown(request.Service),
             });
+        }
+        catch (InvalidOperationException full)
+        {
+            throw RpcFault.Exhausted(full.Message);
         }
         catch (IOException unkept)
         {

@@ -37,6 +37,8 @@ public sealed class KeyGenerationsTests
         for (var name = 0; name < KeyGenerations.MaxNamed; name++)
             generations.Turn($"web_{name}", atOnce: false);
         Assert.Equal((false, true, true), (generations.TurnsAll("web_0"), generations.TurnsAll("one-more"), generations.TurnsAll("")));
+        // The last room may have been taken since its caller was let through for one name.
+        Assert.Throws<InvalidOperationException>(() => generations.Turn("one-more", atOnce: true, mayBeAll: false));
     }
 
     [Fact]
