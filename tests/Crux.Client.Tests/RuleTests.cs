@@ -256,6 +256,19 @@ public sealed class RuleTests
         Assert.Equal(StatusCode.Unimplemented, missing.StatusCode);
     }
 
+    /// <summary>The node refused the report, with every other call in it.</summary>
+    [Fact]
+    public async Task A_path_that_can_not_be_shown_is_noted_all_the_same()
+    {
+        await using var node = await LocalNode.StartNewAsync();
+        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3");
+        await using var batch = await Thief.StealAsync(node, service, "batch");
+
+        await batch.GetAsync("/caf%C3%A9/" + new string('x', 1_000));
+
+        await Eventually.True(() => node.Calls.Seen.Any(calls => calls.Path is { Length: 256 } path && path.StartsWith("/caf?/x", StringComparison.Ordinal)), "the call noted");
+    }
+
     [Fact]
     public async Task A_further_route_of_a_method_is_under_the_rules_of_that_method()
     {

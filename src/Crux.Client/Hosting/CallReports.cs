@@ -14,12 +14,15 @@ internal sealed class CallReports(ReeveLink link, ServiceReporter reporter)
     /// <summary>Time between two reports.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
+    /// <summary>A node keeps no more of a path, and takes no report of a thousand whole ones.</summary>
+    private const int MaxPathLength = 256;
+
     private readonly ConcurrentDictionary<Kind, Counter> _counts = new();
     private readonly ConcurrentDictionary<Kind, bool> _told = new();
 
     public void Add(TrustParty caller, TrustParty target, string path, TrustVerdict verdict)
     {
-        var kind = new Kind(caller, target, path, verdict.Ground == TrustGround.Denied, verdict.IsPermitted);
+        var kind = new Kind(caller, target, path.Length > MaxPathLength ? path[..MaxPathLength] : path, verdict.Ground == TrustGround.Denied, verdict.IsPermitted);
         if (!_counts.TryGetValue(kind, out var counter))
         {
             if (_counts.Count >= MaxKinds)

@@ -47,8 +47,11 @@ internal static class RuleShape
     public static bool TryRead(CallKind call, out TrustParty caller, out TrustParty target)
     {
         caller = target = default;
-        return TryRead(call.Caller, out caller) && TryRead(call.Target, out target) && call.Path.Length <= MaxPathLength && call.Path.All(char.IsAscii) && !call.Path.Any(char.IsControl);
+        return TryRead(call.Caller, out caller) && TryRead(call.Target, out target);
     }
+
+    /// <summary>A call's path, fit to be kept and shown. Its caller chose it: to refuse the report for it would hide the other calls in there.</summary>
+    public static string PathOf(CallKind call) => string.Concat(call.Path.Take(MaxPathLength).Select(letter => char.IsAscii(letter) && !char.IsControl(letter) ? letter : '?'));
 
     /// <summary>Reads a target; an empty group is the flock's own.</summary>
     public static bool TryRead(ServedTarget target, string ownGroup, [NotNullWhen(true)] out InstanceName? instance, out string group, [NotNullWhen(false)] out string? problem)

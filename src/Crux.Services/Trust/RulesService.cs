@@ -59,13 +59,14 @@ internal sealed class RulesService(RuleBoard board, CallLog log, IGroupView view
         foreach (var call in request.Calls)
         {
             if (!RuleShape.TryRead(call, out var caller, out var target))
-                throw RpcFault.Invalid("A call needs a caller, a target and a path.");
+                throw RpcFault.Invalid("A call needs a caller and a target.");
             // Once for each service: the answer may have to be read from /proc.
             if (mine.Add(target.Name) && names.FindProblem(context, target.Name) is { } foreign)
                 throw RpcFault.Denied(foreign);
-            var isNew = log.Add(caller, target, call.Path, call.Denied, call.Passed, call.Count);
+            var path = RuleShape.PathOf(call);
+            var isNew = log.Add(caller, target, path, call.Denied, call.Passed, call.Count);
             if (isNew && !call.Passed)
-                events.Publish("alarm", $"{caller} may not call {target} with {call.Path}: {(call.Denied ? "a rule denies it" : "no rule allows it")}. See 'crux trust why {caller} {target} {call.Path.TrimStart('/')}'.");
+                events.Publish("alarm", $"{caller} may not call {target} with {path}: {(call.Denied ? "a rule denies it" : "no rule allows it")}. See 'crux trust why {caller} {target} {path.TrimStart('/')}'.");
         }
         return Task.FromResult(new ReportCallsReply());
     }
