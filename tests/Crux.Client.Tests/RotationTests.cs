@@ -4,6 +4,8 @@ using Crux.Protos;
 using Crux.Protos.Samples;
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Crux.Client.Tests;
@@ -190,6 +192,26 @@ public sealed class RotationTests
 
         await Eventually.True(() => channel.Route.Ready is [{ Offering.Pin: var pin }] && pin != before, "the client came to the new key");
         await TableAsync(channel);
+    }
+
+    /// <summary>A thief that held a stream open, and did not heed the request to go, made calls for ever.</summary>
+    [Fact]
+    public async Task A_connection_under_a_key_that_counts_no_more_gets_no_further_call()
+    {
+        await using var node = await LocalNode.StartNewAsync();
+        var peer = new TaskCompletionSource<PeerConnection>();
+        await using var service = await TestService.StartAsync(
+            node.Socket, "galumph2_3", map: app => app.MapGet("/", (HttpContext context) => peer.TrySetResult(context.Features.Get<PeerConnection>()!)));
+        var run = service.App.Services.GetRequiredService<ServiceRun>();
+        await using var thief = await Thief.StealAsync(node, service, "web");
+        await thief.GetAsync("/");
+
+        node.Generations.Turn("galumph2_3", atOnce: true);
+        await Eventually.True(() => run.Listener.Keys.Turns == 1, "the new key is shown");
+
+        var call = new DefaultHttpContext();
+        await run.Gate.ServeAsync(call, await peer.Task, new("/", Target: 0, IsPage: true), _ => Task.CompletedTask);
+        Assert.Equal(StatusCodes.Status503ServiceUnavailable, call.Response.StatusCode);
     }
 
     private static CruxChannel Client(LocalNode node) => CruxChannel.For("galumph2", options =>

@@ -56,7 +56,19 @@ class Route {
   take(reply) {
     const place = ({ entry }) => crypto.createHash('sha256').update(this.seed + keyOf(entry)).digest('hex');
     this.offers = reply.offers.filter((offer) => offer.tier >= 0).sort((one, other) => one.tier - other.tier || (place(one) < place(other) ? -1 : 1));
+    this.leaveOutdated();
     this.turn();
+  }
+
+  // A key that was never announced is in the place of the one that is called: that one was taken back, and its thief may be keeping the successor away.
+  leaveOutdated() {
+    const entry = this.offers.find((offer) => placeOf(offer.entry) === this.current?.place)?.entry;
+    if (!entry) return;
+    if (keyOf(entry) === this.current.key) this.current.next = entry.next_key_hash;
+    else if (!entry.key_hash.equals(this.current.next)) {
+      this.current.client.close();
+      this.current = undefined;
+    }
   }
 
   async turn() {
@@ -109,18 +121,24 @@ class Route {
       throw problem;
     }
     const before = this.current;
-    this.current = { key: keyOf(entry), node: entry.node_id.toString('hex'), generation, client };
+    this.current = { key: keyOf(entry), place: placeOf(entry), next: entry.next_key_hash, node: entry.node_id.toString('hex'), generation, client };
     // The registry may offer it for long after it can't be reached from here any more.
     client.getChannel().watchConnectivityState(grpc.connectivityState.READY, Infinity, () => this.leave(client));
     this.told(`${this.reeve.name} on ${node.name} calls ${entry.instance} on ${entry.net_id}, with keys of generation ${generation}`);
-    for (const waiter of [...this.waiting]) waiter(client);
+    // The registry may have spoken while it was being connected to.
+    this.leaveOutdated();
+    if (this.current) for (const waiter of [...this.waiting]) waiter(client);
     // Calls that it has are answered first.
     before?.client.close();
   }
 }
 
+function placeOf(entry) {
+  return `${entry.node_id.toString('hex')} ${entry.instance_id} ${entry.address}`;
+}
+
 function keyOf(entry) {
-  return `${entry.node_id.toString('hex')} ${entry.instance_id} ${entry.address} ${entry.key_hash.toString('hex')}`;
+  return `${placeOf(entry)} ${entry.key_hash.toString('hex')}`;
 }
 
 module.exports = { Route };

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Crux.Client.Connect;
 using Crux.Protos;
 using Grpc.Core;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 
 namespace Crux.Client.Hosting;
@@ -54,6 +55,13 @@ internal sealed class CallGate
     /// <param name="serve">The service.</param>
     public async Task ServeAsync(HttpContext context, PeerConnection peer, CalledMethod method, RequestDelegate serve)
     {
+        if (peer.IsOutdated)
+        {
+            // One that was just being let in when the others were asked to go was not.
+            context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+            Refuse(context, StatusCode.Unavailable, "This connection's key was signed for an old key of this service: call on a new one.", notProcessed: true);
+            return;
+        }
         var current = _current ?? await FirstWordAsync(context.RequestAborted);
         if (current is null)
         {

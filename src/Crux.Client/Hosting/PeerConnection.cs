@@ -4,7 +4,9 @@ using Crux.Listening;
 namespace Crux.Client.Hosting;
 
 /// <summary>A feature of connections accepted by Crux's own listener: who is at the other end, as its node vouches, and what the rules say of it.</summary>
-internal sealed class PeerConnection(PeerStatement caller)
+/// <param name="caller">What its node said of it.</param>
+/// <param name="keys">The listener's own.</param>
+internal sealed class PeerConnection(PeerStatement caller, ServedKeys? keys = null)
 {
     // One entry, because a connection is mostly for one service; a process with several computes anew when they alternate.
     private Resolved? _resolved;
@@ -12,6 +14,9 @@ internal sealed class PeerConnection(PeerStatement caller)
     public PeerStatement Caller { get; } = caller;
 
     public TrustParty Party => new(Caller.Group, Caller.Service);
+
+    /// <summary>Whether its key was signed for one of this endpoint's that counts no more. It was asked to go then, and need not have listened.</summary>
+    public bool IsOutdated => keys?.Accepts(Caller.Destination.Span) == false;
 
     public RunningCalls Calls { get; } = new();
 

@@ -73,7 +73,7 @@ internal sealed class PinnedListener : IDisposable
             return Task.CompletedTask;
         }
         connection.Features.Get<MeteredHandshake>()?.Succeeded();
-        connection.Features.Set(new PeerConnection(caller));
+        connection.Features.Set(new PeerConnection(caller, Keys));
         var serving = _connections.ServeAsync(connection, caller, next);
         _connections.EndOlder(caller);
         return serving;

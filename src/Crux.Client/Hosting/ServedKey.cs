@@ -34,13 +34,14 @@ internal sealed class ServedKey
     /// <summary>Its generation; 0 until a node has vouched.</summary>
     public ulong Generation { get; private set; }
 
-    /// <summary>Has the node vouch for it. An older key stays of its generation, also where it is signed again.</summary>
+    /// <summary>Has the node vouch for it. What the same node said of it before stays: a new statement would make a key that was taken back meanwhile count again.</summary>
     public async Task<NodeInfo?> EnrollAsync(ReeveLink link, EnrollRequest request, CancellationToken cancellationToken)
     {
         var signed = await SignedKey.AskAsync(link, _key, request, cancellationToken);
+        if (_nodeKey.Equals(signed.NodeKey))
+            return signed.Node;
         // A node of an older version looks at the first name alone, and without this the turn of another one would never be over.
-        if (!_nodeKey.Equals(signed.NodeKey))
-            Generation = _nodeKey.IsEmpty ? Math.Max(signed.Generation, _turn) : signed.Generation;
+        Generation = _nodeKey.IsEmpty ? Math.Max(signed.Generation, _turn) : signed.Generation;
         _nodeKey = signed.NodeKey;
         _certificate = signed.Certificate;
         return signed.Node;

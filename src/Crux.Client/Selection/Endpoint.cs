@@ -62,6 +62,9 @@ internal sealed class Endpoint : IDisposable
 
     public Offering Offering { get; set; }
 
+    /// <summary>The key that the instance had before this one, where known: a new steward may name that one again for a while.</summary>
+    public string? PinBefore { get; init; }
+
     /// <summary>What this process shows there; null until its node has signed it.</summary>
     public SignedKey? Key { get; private set; }
 

@@ -32,13 +32,13 @@ internal sealed class PeerCheck(Func<Offering> meant, TrustedNodes nodes)
         }
     }
 
-    /// <summary>Whether an operator took back the key that was accepted.</summary>
+    /// <summary>Whether an operator took back the key that was accepted, or shut out the node that signed it: a steward that lies names another one.</summary>
     public bool IsVoid
     {
         get
         {
             lock (_lock)
-                return _seen is { } seen && nodes.Bans.Void(seen);
+                return _seen is { } seen && (nodes.Bans.Void(seen) || nodes.IsShutOut(seen.Node));
         }
     }
 

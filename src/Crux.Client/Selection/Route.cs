@@ -33,6 +33,7 @@ internal sealed class Route : IAsyncDisposable
     private readonly long _start;
     private readonly int _seed = Random.Shared.Next();
     private ImmutableArray<Offering> _offers = [];
+    private ILookup<string, Offering> _byPlace = Array.Empty<Offering>().ToLookup(offer => offer.Place);
     private volatile Endpoint[] _ready = [];
     private TaskCompletionSource _readyChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ITimer? _emptyGrace;
@@ -167,7 +168,7 @@ internal sealed class Route : IAsyncDisposable
         lock (_lock)
         {
             var emptied = offers.IsEmpty && !_offers.IsEmpty && !_isDisposed;
-            _offers = offers;
+            (_offers, _byPlace) = (offers, offers.ToLookup(offer => offer.Place, StringComparer.Ordinal));
             if (emptied)
                 BeginGrace(EmptyGrace);
             if (!offers.IsEmpty)
@@ -223,6 +224,8 @@ internal sealed class Route : IAsyncDisposable
         // The flock knows better than the registry which nodes are gone, and sooner.
         foreach (var offer in _offers.Where(offer => !_process.Nodes.IsGone(offer.Node)))
             offered.TryAdd($"{offer.Place} {offer.Pin} {_identity.Life} {_renewals}", offer);
+        foreach (var endpoint in _endpoints.Values)
+            endpoint.Offering = _byPlace[endpoint.Offering.Place].FirstOrDefault(offer => offer.Pin == endpoint.Offering.Pin, endpoint.Offering);
         // Where only keys were replaced, the old connection stands for the new one until that one works.
         var standing = new Dictionary<string, Endpoint>(StringComparer.Ordinal);
         foreach (var (_, endpoint) in _endpoints.Where(pair => !offered.ContainsKey(pair.Key) && CanBeCalled(pair.Value)))
@@ -233,10 +236,8 @@ internal sealed class Route : IAsyncDisposable
         var wanted = TierChoice.Choose(candidates, Options.MaxConnections, _detour.Tiers, out var active);
         foreach (var key in wanted)
         {
-            // A key that was not announced comes in the place of one that was taken back at once: the old connection gets no successor.
-            var mayWait = !turn.IsUrgent && standing.TryGetValue(offered[key].Place, out var old) && old.Offering.IsPinned(offered[key].Pin);
+            var mayWait = !turn.IsUrgent && standing.ContainsKey(offered[key].Place);
             var endpoint = _endpoints.GetValueOrDefault(key) ?? Open(key, offered[key], turn, mayWait);
-            endpoint.Offering = offered[key];
             if (!mayWait)
                 endpoint.Hurry();
         }
@@ -289,8 +290,12 @@ internal sealed class Route : IAsyncDisposable
     // An operator said so: it would answer, and must not be asked.
     private bool IsForbidden(Endpoint endpoint) => endpoint.IsVoid || _process.Nodes.IsShutOut(endpoint.Offering.Node);
 
+    // A key that was never announced on it is in its place: its own was taken back at once, or is two turns old. Its thief may be keeping the successor away.
+    private bool IsOutdated(Endpoint endpoint) =>
+        _byPlace[endpoint.Offering.Place].Any(offer => !endpoint.Offering.IsPinned(offer.Pin) && offer.Pin != endpoint.PinBefore);
+
     private bool CanBeCalled(Endpoint endpoint) =>
-        endpoint.State == EndpointState.Ready && !IsForbidden(endpoint) && (endpoint.HasSurvived || !_process.Nodes.IsGone(endpoint.Offering.Node));
+        endpoint.State == EndpointState.Ready && !IsForbidden(endpoint) && !IsOutdated(endpoint) && (endpoint.HasSurvived || !_process.Nodes.IsGone(endpoint.Offering.Node));
 
     private void LookAfter(Endpoint endpoint)
     {
@@ -316,8 +321,12 @@ internal sealed class Route : IAsyncDisposable
     {
         var delay = mayWait ? Options.RenewalSpread * Random.Shared.NextDouble() : TimeSpan.Zero;
         var life = _identity.Life;
+        var former = _endpoints.Values.FirstOrDefault(other => other.Offering.Id == offering.Id);
         var endpoint = new Endpoint(
-            offering, () => _process.Keys.GetAsync(_identity.Name, offering.Pin, life, turn.Generation), _process.Nodes, Options, _process.Surroundings, delay, Arrange);
+            offering, () => _process.Keys.GetAsync(_identity.Name, offering.Pin, life, turn.Generation), _process.Nodes, Options, _process.Surroundings, delay, Arrange)
+        {
+            PinBefore = former?.Offering.Pin == offering.Pin ? former.PinBefore : former?.Offering.Pin,
+        };
         _endpoints.Add(key, endpoint);
         endpoint.Start();
         return endpoint;

@@ -53,6 +53,18 @@ public sealed class PeerCheckTests : IDisposable
         Assert.False(check.Accepts(Show(old, Statement(_node, "galumph2_3", old, generation: 2))));
     }
 
+    [Fact]
+    public void A_key_is_void_once_the_node_that_signed_it_is_shut_out_whichever_node_the_registry_named()
+    {
+        using var liar = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var (check, signer) = (Check("galumph2_3", PinOf(_key)), NodeId.FromPublicKey(liar.ExportSubjectPublicKeyInfo()));
+        _nodes.Apply([signer], KeyBans.None, isNewReeve: false);
+        Assert.True(check.Accepts(Show(_key, Statement(liar, "galumph2_3"))));
+
+        _nodes.Apply([], KeyBans.None, isNewReeve: false, shutOut: [signer]);
+        Assert.True(check.IsVoid);
+    }
+
     public void Dispose()
     {
         _nodes.Dispose();

@@ -102,6 +102,52 @@ public sealed class RouteTests
         Assert.InRange(time.Skipped, TimeSpan.Zero, Vigils<Endpoint>.Limit);
     }
 
+    /// <summary>Whoever had stolen the old key kept the new one away, and had all calls.</summary>
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_connection_stands_for_that_of_a_new_key_only_where_that_key_was_announced(bool isAnnounced)
+    {
+        await using var node = await LocalNode.StartNewAsync();
+        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3", options => options.DrainGrace = TimeSpan.Zero);
+        await using var reeve = await ScriptedReeve.StartAsync(node);
+        await using var channel = await OfferAtAsync(node, reeve, service.Address, TimeProvider.System);
+        var (endpoint, offer, next) = (channel.Route.Ready.Single(), reeve.Answer.Offers.Single().Clone(), ByteString.CopyFrom(new byte[32]));
+        offer.Entry.NextKeyHash = isAnnounced ? next : ByteString.Empty;
+        reeve.Show([offer.Clone()]);
+
+        (offer.Entry.KeyHash, offer.Entry.NextKeyHash) = (next, ByteString.Empty);
+        reeve.Show([offer.Clone()]);
+        // One offer is taken up after the other: a further one can only be seen when that has had its effect.
+        var other = offer.Clone();
+        other.Entry.InstanceId = "other";
+        reeve.Show([offer, other]);
+        await Eventually.True(() => channel.Route.Offered == 2, "both on offer");
+
+        Assert.Equal(isAnnounced ? [endpoint] : [], channel.Route.Ready);
+    }
+
+    [Fact]
+    public async Task A_steward_that_names_the_key_before_once_more_takes_no_connection_away()
+    {
+        await using var node = await LocalNode.StartNewAsync();
+        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3", options => options.DrainGrace = TimeSpan.Zero);
+        await node.UntilListedAsync("galumph2", offers => offers.Count == 1, "the service");
+        var now = (await node.ListAsync("galumph2")).Single();
+        var (before, other) = (now.Clone(), now.Clone());
+        before.Entry.KeyHash = other.Entry.KeyHash = ByteString.CopyFrom(new byte[32]);
+        other.Entry.InstanceId = "other";
+        await using var reeve = await ScriptedReeve.StartAsync(node);
+        reeve.Show([before]);
+        await using var channel = CruxChannel.For("galumph2", options => (options.Socket, options.RescanPeriod) = (reeve.Socket, TimeSpan.Zero));
+        reeve.Show([now]);
+        await Eventually.True(() => channel.Route.Ready.Count == 1, "connected");
+
+        reeve.Show([before]);
+        reeve.Show([before, other]);
+        await Eventually.True(() => channel.Route.Offered == 2, "both on offer");
+
+        Assert.Single(channel.Route.Ready);
+    }
+
     /// <summary>It was called for as long as its daemon was away, and dropped when that came back.</summary>
     [Fact]
     public async Task A_service_that_outlived_its_daemon_is_called_until_the_new_one_has_had_time_to_list_it()
