@@ -301,7 +301,7 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
 
     // Who is only in the earlier book is gone by now where that was the leader's before: this book knows everybody who is there. But a leader that has just
     // begun has not heard everybody yet, and awaits who was there; and of whom somebody only remembers after a restart, who follows says nothing that
-    // the leader, who may not have asked yet, would take for known.
+    // the leader, who may not have asked yet, would take for known. Nor does a book that has not begun say anything of anybody.
     private void Precede(HealthBook earlier, bool isAwaited = false)
     {
         foreach (var history in earlier.Histories)
@@ -313,7 +313,7 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
             }
             if (_series.Count >= options.MaxSubjects)
                 continue;
-            var isOpen = !history.Points.IsEmpty && (isAwaited || history.Changes is [.., { Reason: NotKept }]);
+            var isOpen = !history.Points.IsEmpty && (isAwaited || SinceUnixMs == long.MaxValue || history.Changes is [.., { Reason: NotKept }]);
             if (isOpen && isAwaited)
                 _awaited[history.Subject] = [.. history.Points.Select(point => point.Key)];
             if (isOpen && history.IsOutOfSight)
@@ -326,5 +326,5 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
     private ImmutableArray<HealthChange> Ended(HealthHistory history) =>
         history.Points.IsEmpty || history.Changes.IsEmpty
             ? history.Changes
-            : history.Changes.Add(new HealthChange(Math.Max(history.Changes[^1].AtUnixMs, SinceUnixMs == long.MaxValue ? 0 : SinceUnixMs), HealthState.Down, Missed));
+            : history.Changes.Add(new HealthChange(Math.Max(history.Changes[^1].AtUnixMs, SinceUnixMs), HealthState.Down, Missed));
 }

@@ -16,20 +16,24 @@ internal static class HealthBookShape
     // What a history weighs beside its changes.
     private const int WeightOfHistory = 4;
 
+    // Reasons may be long, and a node takes messages of 8 MiB.
+    private const int BytesPerPart = 1 << 20;
+
     public static IEnumerable<Protos.HealthUpdate> ToParts(HealthBook book)
     {
         var part = Begin();
-        var weight = 0;
+        var (weight, bytes) = (0, 0);
         foreach (var history in book.Histories)
         {
-            if (weight > ChangesPerPart)
+            if (weight > ChangesPerPart || bytes > BytesPerPart)
             {
                 part.More = true;
                 yield return new Protos.HealthUpdate { Book = part };
-                (part, weight) = (Begin(), 0);
+                (part, weight, bytes) = (Begin(), 0, 0);
             }
             part.Histories.Add(ToProto(history));
             weight += WeightOfHistory + history.Changes.Length;
+            bytes += part.Histories[^1].CalculateSize();
         }
         yield return new Protos.HealthUpdate { Book = part };
 

@@ -92,7 +92,7 @@ internal sealed class StewardLink(
             catch (Exception exception)
             {
                 // Whatever goes wrong on the way to another node, this one goes on trying.
-                (why, isRefused) = (RpcFault.Why(exception), exception is RpcException { StatusCode: StatusCode.FailedPrecondition });
+                (why, isRefused) = (RpcFault.Why(exception), exception is RpcException { StatusCode: StatusCode.FailedPrecondition or StatusCode.ResourceExhausted });
             }
             if (ended.IsCancellationRequested)
                 return;

@@ -21,6 +21,17 @@ public sealed class HealthminderSightTests
         _next.Lead(edition: 7);
     }
 
+    /// <summary>All were down since they had come up, and the leader learnt that from it.</summary>
+    [Fact]
+    public void A_voter_that_adopts_a_book_which_has_not_begun_takes_nobody_for_gone()
+    {
+        var before = Assert.Single(_former.Export().Histories);
+
+        _former.Adopt(New().Export());
+
+        Assert.Equal(before.Changes, Assert.Single(_former.Export().Histories).Changes.ToList());
+    }
+
     /// <summary>The first of them to go made the other one look alive.</summary>
     [Fact]
     public void Of_two_processes_on_a_node_that_is_lost_neither_is_up_once_more()
