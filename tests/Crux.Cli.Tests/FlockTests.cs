@@ -117,6 +117,9 @@ public sealed class FlockTests
         var run = await node.RunAsync("flock", "accept-loss", "--operator-key", key);
         Assert.Equal((ExitCode.Ok, "2 unreachable members are given up.\n"), (run.Code, run.Out));
         Assert.Equal([StaticNode.Id(1), StaticNode.Id(2), StaticNode.Id(10)], OrderNodes.Read(Assert.Single(node.Desk.Orders).Payload.Span));
+        node.Audit.Note(node.Desk.Orders[0]);
+        var audited = (await node.RunAsync("audit", "--json")).Json.GetProperty("orders")[0].GetProperty("nodes");
+        Assert.Equal(["node2", "node10"], audited.EnumerateArray().Select(lost => lost.GetProperty("name").GetString()));
     }
 
     /// <summary>A member of thousands knows few names. It counted the others as alive, and the secret was replaced without them.</summary>

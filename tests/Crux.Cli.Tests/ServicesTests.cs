@@ -59,5 +59,7 @@ public sealed class ServicesTests
         var run = await node.RunAsync("services");
         Assert.Equal("No service is registered.\n", run.Out);
         Assert.Equal(ExitCode.Ok, run.Code);
+        node.Registry.Steward = Protos.StewardState.Absent;
+        Assert.StartsWith("This node knows of no service.\n", (await node.RunAsync("services")).Out, StringComparison.Ordinal);
     }
 }

@@ -83,6 +83,40 @@ public sealed class TrustTests
         Assert.DoesNotContain("no member that answers has them", (await node.RunAsync("trust", "deny", "web", "galumph2", "Table", "--operator-key", node.KeyPath)).Out, StringComparison.Ordinal);
     }
 
+    /// <summary>Each of these was answered with yes, and no more.</summary>
+    [Fact]
+    public async Task Why_is_answered_as_the_call_would_be_or_says_what_it_does_not_know()
+    {
+        await using var node = await StartAsync();
+        await node.RunAsync("trust", "deny", "web", "galumph2", "galumph.Galumph/Register", "--operator-key", node.WriteKey());
+        await node.RunAsync("trust", "deny", "web", "burble1_3", "--operator-key", node.KeyPath);
+
+        Assert.Equal(ExitCode.No, (await node.RunAsync("trust", "why", "web", "galumph2", "Register")).Code);
+        Assert.Contains("! prod/burble1_3 has rules or a mode of its own", (await node.RunAsync("trust", "why", "web", "burble1")).Out, StringComparison.Ordinal);
+        Assert.Contains("! That method knows no mode", (await node.RunAsync("trust", "why", "web", "galumph2", "crux.v1.Lifecycle/Quit")).Out, StringComparison.Ordinal);
+        await node.RunAsync("trust", "deny", "web", "galumph2", "admin.Admin/*", "--operator-key", node.KeyPath);
+        var unsure = await node.RunAsync("trust", "why", "web", "galumph2", "Table");
+        Assert.Equal(ExitCode.Ok, unsure.Code);
+        Assert.Contains("ask for admin.Admin/Table.", unsure.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_that_has_lost_its_rules_does_not_say_that_there_are_none()
+    {
+        await using var node = await StartAsync();
+        node.Trust!.Board.Show(new(null, IsMissing: true, NotKept: null));
+        Assert.Equal(ExitCode.Refused, (await node.RunAsync("trust", "why", "web", "galumph2")).Code);
+        Assert.DoesNotContain("No operator", (await node.RunAsync("trust", "rules")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_page_that_passed_is_not_proposed_as_a_method_and_not_passed_over()
+    {
+        await using var node = await StartAsync();
+        node.Calls.Add(new("prod", "web"), new("prod", "galumph2_3"), "/metrics", denied: false, passed: true, 1);
+        Assert.StartsWith("Nothing to propose.\n! prod/web asked prod/galumph2_3 for /metrics", (await node.RunAsync("trust", "learn")).Out, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task What_passed_becomes_rules()
     {

@@ -29,6 +29,17 @@ public sealed class WatchTests
     }
 
     [Fact]
+    public async Task A_member_of_thousands_whose_name_comes_has_not_joined()
+    {
+        await using var node = await StaticNode.StartAsync(it => it.View.Start(view => view with { Size = 2_000 }));
+        using var watch = await LiveRun.StartAsync(node, "watch");
+        node.View.Change(view => view with { Members = view.Members.Add(StaticNode.Member(20, "")) });
+        node.View.Change(view => view with { Size = 1_999 });
+        await watch.UntilAsync(lines => lines.Count > 0);
+        Assert.Contains("The view has 1999 members", watch.Lines[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task What_becomes_of_a_service_of_this_node_is_told_too()
     {
         await using var node = await StaticNode.StartAsync();

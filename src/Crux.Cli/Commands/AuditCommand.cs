@@ -54,7 +54,7 @@ internal static class AuditCommand
     private static AuditOrderJson Read(long takenUnixMs, OperatorOrder? order, OrderSignatures signatures, HashSet<OperatorOrder> overruled, Dictionary<NodeId, string> names) => order is null
         ? new(Words.At(takenUnixMs), 0, "", "unknown", "an order of another version of crux", "", false, false, [])
         : new(Words.At(takenUnixMs), order.Sequence, order.Id.ToString(), Word(order.Kind), WhatOf(order), signatures.NameOf(order), signatures.IsRight(order), overruled.Contains(order),
-            NamesNodes(order) ? [.. OrderNodes.Read(order.Payload.Span).Select(id => new OrderedNodeJson(id.ToString(), names.GetValueOrDefault(id, "")))] : []);
+            NamesNodes(order) ? [.. NodesOf(order).Select(id => new OrderedNodeJson(id.ToString(), names.GetValueOrDefault(id, "")))] : []);
 
     private static string Shown(AuditOrderJson order) => order.Overruled ? $"(overruled) {order.What}"
         : order.Nodes.Count == 0 ? order.What
@@ -63,6 +63,9 @@ internal static class AuditCommand
     private static bool NamesNodes(OperatorOrder order) =>
         order.Kind is OrderKind.Approve or OrderKind.Deny or OrderKind.Revoke or OrderKind.Exclude or OrderKind.RotateKeys or OrderKind.AcceptLoss or OrderKind.Members;
 
+    // The first of a loss is the node that found it, and lives.
+    private static IEnumerable<NodeId> NodesOf(OperatorOrder order) => OrderNodes.Read(order.Payload.Span).Skip(order.Kind == OrderKind.AcceptLoss ? 1 : 0);
+
     private static string Word(OrderKind kind) => Enum.IsDefined(kind) ? char.ToLowerInvariant(kind.ToString()[0]) + kind.ToString()[1..] : $"kind{(byte)kind}";
 
     private static string WhatOf(OperatorOrder order) => order.Kind switch
@@ -70,7 +73,8 @@ internal static class AuditCommand
         OrderKind.Rules when RuleOrder.TryRead(order.Payload.Span, out var rules) => $"revision {rules.Revision}: {rules}",
         OrderKind.Seal when SealTerms.TryRead(order.Payload.Span, out var terms) => terms.IsSolo ? "alone" : $"{terms.Expect} nodes at least",
         OrderKind.Admission => order.Payload.Span is [1] ? "the operator approves each node" : "the flock file suffices",
-        _ when NamesNodes(order) => string.Join(", ", OrderNodes.Read(order.Payload.Span)),
+        OrderKind.AcceptLoss when !NodesOf(order).Any() => "all that were unreachable",
+        _ when NamesNodes(order) => string.Join(", ", NodesOf(order)),
         OrderKind.Refound when RefoundTerms.TryRead(order.Payload.Span) is { } terms => $"voters {string.Join(", ", terms.VoterIds)} from term {terms.FirstTerm}",
         OrderKind.Operators when OperatorRoster.TryRead(order.Payload.Span, out var roster) => roster.ToString(),
         OrderKind.Uphold => $"{UpheldOrders.Read(order.Payload.Span).Count} orders of former operators",

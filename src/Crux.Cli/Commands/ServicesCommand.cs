@@ -36,18 +36,18 @@ internal static class ServicesCommand
             .ToList();
         run.Answer(
             () => new ServicesJson([.. entries.Select(ServiceJson.Of)], Words.Of(reply.Steward), Words.About(reply.Steward, reply.Note), reply.Revision),
-            terminal => Write(entries, terminal));
+            terminal => Write(entries, reply.Steward, terminal));
         run.Warn(Words.About(reply.Steward, reply.Note));
         return ExitCode.Ok;
     }
 
     private static string VersionOf(Entry entry) => InstanceName.TryParse(entry.Instance, out var name, out _) ? name.Version : "";
 
-    private static void Write(List<Entry> entries, Terminal terminal)
+    private static void Write(List<Entry> entries, StewardState steward, Terminal terminal)
     {
         if (entries.Count == 0)
         {
-            terminal.Out.WriteLine("No service is registered.");
+            terminal.Out.WriteLine(steward == StewardState.Ready ? "No service is registered." : "This node knows of no service.");
             return;
         }
         var table = new TextTable("INSTANCE", "AT", "ADDRESS", "STATUS", "");

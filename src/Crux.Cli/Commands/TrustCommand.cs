@@ -67,6 +67,7 @@ internal static class TrustCommand
     {
         terminal.Out.WriteLine(sheet.Source is { } source
             ? $"Revision {sheet.Set.Revision}, by the operator's order {source.Order.Sequence}."
+            : sheet.Reply.Missing ? "This node has no rules."
             : "No operator has said anything yet: every process of the flock may call every service, and the nodes note who does.");
         if (sheet.Source is not null)
             terminal.Out.WriteLine(Meaning(mode));

@@ -70,6 +70,9 @@ internal static class TrustSeenCommands
         var (caller, target) = (sheet.Party(from), sheet.Party(to).AsService());
         if ((method is not null && (!TrustRule.IsMethod(method) || method.EndsWith('*'))) || !caller.IsNamed || !target.IsNamed)
             throw new Failure(ExitCode.Usage, "Name one caller, one service and one method or none: crux trust why web galumph2 galumph.Galumph/Greet.");
+        if (sheet is { Reply.Missing: true, Source: null })
+            throw new Failure(ExitCode.Refused, "The flock has rules, and this node has none: ask on another one. See 'crux doctor'.");
+        method = method is null ? null : WhyHints.InFull(sheet.Set, caller, target, method);
         // Without a method: one that no rule can name, so that only rules about all methods speak of it.
         var path = method is null ? "/-/-" : method.Contains('/', StringComparison.Ordinal) ? $"/{method}" : $"/-/{method}";
         var question = RuleQuestion.Ask(sheet.Set, caller, target, path);
@@ -83,6 +86,8 @@ internal static class TrustSeenCommands
                 question.Deciding is null ? null : RuleJson.Of(question.Deciding, isBuiltIn), question.Nearest is null ? null : RuleJson.Of(question.Nearest), misses,
                 [.. partial.Select(rule => RuleJson.Of(rule))], [.. bans.Select(KeyBanJson.Of)]),
             terminal => Write(question, misses, partial, isBuiltIn, caller, target, method, terminal));
+        foreach (var hint in WhyHints.Of(sheet, caller, target, path, question.Verdict))
+            run.Warn(hint);
         foreach (var ban in bans)
             run.Warn($"An operator has revoked {ban}, by revision {ban.Since}: {(ban.IsForGood ? "whatever the rules say, they connect to nobody until 'crux trust restore'" : "those that were signed before connect to nobody, whatever the rules say; newer ones count")}.");
         foreach (var unknown in await TrustTargets.UnknownAsync(node, sheet.Group, [target], cancellationToken))
@@ -157,7 +162,9 @@ internal static class TrustSeenCommands
     private static async Task<int> ProposeAsync(CommandRun run, NodeConnection node, CancellationToken cancellationToken)
     {
         var calls = (await node.Rules.GetCallsAsync(new GetCallsRequest(), node.Within(cancellationToken))).Calls;
-        var proposals = Proposals(await RuleSheet.ReadAsync(node, cancellationToken), calls);
+        var sheet = await RuleSheet.ReadAsync(node, cancellationToken);
+        var proposals = Proposals(sheet, calls);
+        var page = FindPage(sheet, calls, proposals);
         run.Answer(
             () => new ProposalsJson([.. proposals.Select(rule => RuleJson.Of(rule))], false),
             terminal =>
@@ -167,8 +174,10 @@ internal static class TrustSeenCommands
                 terminal.Out.WriteLine(
                     proposals.Count > 0 ? "This is what passed on this node. Make these rules with 'crux trust learn --accept --operator-key FILE'; each makes its service strict, unless a mode was set."
                     : calls.Count == 0 ? "Nothing to propose: this node's services have had no call since it started, or rules allowed them all."
+                    : page is not null ? "Nothing to propose."
                     : "Nothing to propose: what passed on this node, rules speak of.");
             });
+        run.Warn(page ?? "");
         if (calls.Count(call => !call.Passed && !call.Denied) is var refused and > 0)
             run.Warn($"{refused} kind{(refused == 1 ? "" : "s")} of calls that no rule speaks of {(refused == 1 ? "was" : "were")} refused, and what is refused is not proposed. See 'crux trust log', and 'crux trust allow' for those that should pass.");
         if (calls.Count == 0)
@@ -179,7 +188,8 @@ internal static class TrustSeenCommands
     private static async Task<int> AcceptAsync(CommandRun run, NodeConnection node, string keyPath, CancellationToken cancellationToken)
     {
         var sheet = await RuleSheet.ReadAsync(node, cancellationToken);
-        var proposals = Proposals(sheet, (await node.Rules.GetCallsAsync(new GetCallsRequest(), node.Within(cancellationToken))).Calls);
+        var calls = (await node.Rules.GetCallsAsync(new GetCallsRequest(), node.Within(cancellationToken))).Calls;
+        var proposals = Proposals(sheet, calls);
         if (proposals.Count == 0)
             throw new Failure(ExitCode.No, "There is nothing to accept. See 'crux trust log'.");
         List<RuleChange> changes = [.. proposals.Select(RuleChange.Add)];
@@ -193,6 +203,7 @@ internal static class TrustSeenCommands
                 terminal.Out.WriteLine($"Revision {after.Revision}, order {order.Sequence}; {node.Spread}.");
             });
         sheet.WarnOfLost(run);
+        run.Warn(FindPage(sheet, calls, proposals) ?? "");
         TrustTargets.TellOfModes(run, sheet.Set, after, changes);
         return ExitCode.Ok;
     }
@@ -204,6 +215,17 @@ internal static class TrustSeenCommands
         // Whom the author expects may use all methods; what was seen of them besides says no more.
         var all = expected.Distinct().ToList();
         return [.. all.Concat(seen.Where(rule => !all.Exists(wide => wide.From == rule.From && wide.To == rule.To))).Order()];
+    }
+
+    // To propose the whole service for it would allow more than was seen.
+    private static string? FindPage(RuleSheet sheet, IEnumerable<CallKind> calls, IReadOnlyList<TrustRule> proposals)
+    {
+        var after = sheet.Set.With([.. proposals.Select(RuleChange.Add)], out _) ?? sheet.Set;
+        var pages = calls.Where(call => call.Passed && !RuleProposals.CanName(call.Path)
+            && RuleQuestion.Ask(after, Party(call.Caller), Party(call.Target), "/-/-").Verdict.Ground == TrustGround.NoRule).ToList();
+        return pages is not [var first, .. var more] ? null
+            : $"{Party(first.Caller)} asked {Party(first.Target)} for {first.Path}, which no rule can name{(more.Count > 0 ? $", and there are {more.Count} more like it in 'crux trust log'" : "")}: "
+                + $"a strict service refuses that, unless all of it is allowed by 'crux trust allow {Party(first.Caller)} {Party(first.Target)}'.";
     }
 
     private static TrustParty Party(RuleParty party) => new(party.Group, party.Name);

@@ -16,7 +16,7 @@ public static class RuleProposals
         {
             var method = path.TrimStart('/');
             // What Crux adds to a service is never proposed: who may end a service is an operator's thought, not a habit.
-            if (!TrustRule.IsMethod(method) || CallerRules.IsOwn(path) || RuleQuestion.Ask(set, from, to, path).Verdict.Ground != TrustGround.NoRule)
+            if (!CanName(path) || CallerRules.IsOwn(path) || RuleQuestion.Ask(set, from, to, path).Verdict.Ground != TrustGround.NoRule)
                 continue;
             var key = (Whole(from), Whole(to));
             if (!wanted.TryGetValue(key, out var methods))
@@ -46,6 +46,9 @@ public static class RuleProposals
         }
         return [.. rules];
     }
+
+    /// <summary>Whether a rule can name this very path; a page such as <c>/metrics</c> takes one for the whole service.</summary>
+    public static bool CanName(string path) => path?.TrimStart('/') is { } method && TrustRule.IsMethod(method) && method.Contains('/', StringComparison.Ordinal) && !method.EndsWith('*');
 
     private static TrustParty Whole(TrustParty party) => party with { Name = TrustParty.ApiOf(party.Name) ?? party.Name };
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Crux.Machines.Flock;
 using Crux.Machines.Flock.Keys;
 using Microsoft.Extensions.Hosting;
 
@@ -16,6 +17,9 @@ internal sealed class GroupChronicle(IGroupView group, OperatorEvents events, Ti
 
     /// <summary>Nodes that asked to be let in, and whose names are kept for when they were denied.</summary>
     public const int MaxAskers = 256;
+
+    /// <summary>Up to so many members, each comes to know all names unasked.</summary>
+    private static readonly int MostNamed = new FlockOptions().AcquaintedMembers;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeId, long> _since = [];
@@ -116,7 +120,11 @@ internal sealed class GroupChronicle(IGroupView group, OperatorEvents events, Ti
 
     private void Tell(GroupSnapshot before, GroupSnapshot now)
     {
-        foreach (var member in now.Members)
+        // Of thousands a name comes when somebody asks for it, and most come and go without one.
+        var isLarge = before.IsPartial && before.Size > MostNamed;
+        if (isLarge && (before.Size, before.UnnamedUnreachable) != (now.Size, now.UnnamedUnreachable))
+            events.Publish("member", $"The view has {now.Size} members; of those without a name here {now.UnnamedUnreachable} are unreachable.");
+        foreach (var member in now.Members.Where(member => !isLarge || before.Find(member.Id) is not null))
         {
             var known = before.Find(member.Id);
             if (known is null)
