@@ -93,7 +93,9 @@ public sealed class TrustTests
 
         Assert.Equal(ExitCode.No, (await node.RunAsync("trust", "why", "web", "galumph2", "Register")).Code);
         Assert.Contains("! prod/burble1_3 has rules or a mode of its own", (await node.RunAsync("trust", "why", "web", "burble1")).Out, StringComparison.Ordinal);
-        Assert.Contains("! That method knows no mode", (await node.RunAsync("trust", "why", "web", "galumph2", "crux.v1.Lifecycle/Quit")).Out, StringComparison.Ordinal);
+        var quit = await node.RunAsync("trust", "why", "web", "galumph2", "crux.v1.Lifecycle/Quit");
+        Assert.Equal(ExitCode.No, quit.Code);
+        Assert.StartsWith("No, unless it runs on the same node", quit.Out, StringComparison.Ordinal);
         await node.RunAsync("trust", "deny", "web", "galumph2", "admin.Admin/*", "--operator-key", node.KeyPath);
         var unsure = await node.RunAsync("trust", "why", "web", "galumph2", "Table");
         Assert.Equal(ExitCode.Ok, unsure.Code);

@@ -6,6 +6,9 @@ public sealed class CallerRules
     /// <summary>Before the paths of what Crux itself adds to a service: an operator names these, or nobody may call them.</summary>
     public const string OwnPrefix = "/crux.v1.";
 
+    /// <summary>The one method of those that there is. It knows no mode: without a rule, processes of the same node may call it.</summary>
+    public const string QuitPath = OwnPrefix + "Lifecycle/Quit";
+
     private readonly Methods? _allowed;
     private readonly Methods? _denied;
     private readonly bool _allowsAll;

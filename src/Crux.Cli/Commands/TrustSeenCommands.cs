@@ -76,24 +76,27 @@ internal static class TrustSeenCommands
         // Without a method: one that no rule can name, so that only rules about all methods speak of it.
         var path = method is null ? "/-/-" : method.Contains('/', StringComparison.Ordinal) ? $"/{method}" : $"/-/{method}";
         var question = RuleQuestion.Ask(sheet.Set, caller, target, path);
+        var isPermitted = question.Verdict.IsPermitted && !IsForNeighbours(question, method);
         var partial = method is null ? RuleQuestion.AboutSome(sheet.Set, caller, target) : [];
         var bans = sheet.Set.Bans.Where(ban => IsAbout(ban, caller.Name, target.Name)).ToList();
         var misses = question.Misses.Replace(path, method ?? "all methods", StringComparison.Ordinal);
         var isBuiltIn = question.Deciding is { } deciding && BuiltInRules.All.Contains(deciding);
         run.Answer(
             () => new WhyJson(
-                question.Verdict.IsPermitted, question.Verdict.Ground switch { TrustGround.Allowed => "allowed", TrustGround.Denied => "denied", _ => "noRule" }, TrustCommand.Word(question.Verdict.Mode),
+                isPermitted, question.Verdict.Ground switch { TrustGround.Allowed => "allowed", TrustGround.Denied => "denied", _ => "noRule" }, TrustCommand.Word(question.Verdict.Mode),
                 question.Deciding is null ? null : RuleJson.Of(question.Deciding, isBuiltIn), question.Nearest is null ? null : RuleJson.Of(question.Nearest), misses,
                 [.. partial.Select(rule => RuleJson.Of(rule))], [.. bans.Select(KeyBanJson.Of)]),
             terminal => Write(question, misses, partial, isBuiltIn, caller, target, method, terminal));
-        foreach (var hint in WhyHints.Of(sheet, caller, target, path, question.Verdict))
+        foreach (var hint in WhyHints.Of(sheet, caller, target, path))
             run.Warn(hint);
         foreach (var ban in bans)
             run.Warn($"An operator has revoked {ban}, by revision {ban.Since}: {(ban.IsForGood ? "whatever the rules say, they connect to nobody until 'crux trust restore'" : "those that were signed before connect to nobody, whatever the rules say; newer ones count")}.");
         foreach (var unknown in await TrustTargets.UnknownAsync(node, sheet.Group, [target], cancellationToken))
             run.Warn($"Nothing called '{unknown}' is registered now: this is how it would be. See 'crux services' for what there is.");
-        return question.Verdict.IsPermitted ? ExitCode.Ok : ExitCode.No;
+        return isPermitted ? ExitCode.Ok : ExitCode.No;
     }
+
+    private static bool IsForNeighbours(RuleQuestion question, string? method) => question.Verdict.Ground == TrustGround.NoRule && $"/{method}" == CallerRules.QuitPath;
 
     private static bool IsAbout(Machines.Trust.KeyBan ban, string caller, string target) =>
         (ban.Service == caller && (ban.To.Length == 0 || ban.To == target || ban.To == TrustParty.ApiOf(target)))
@@ -107,6 +110,7 @@ internal static class TrustSeenCommands
         {
             { Ground: TrustGround.Allowed } => $"Yes: {caller} may call {all} of {target}.",
             { Ground: TrustGround.Denied } => $"No: a rule denies it to {caller}, and that goes before every rule that allows.",
+            _ when IsForNeighbours(question, method) => "No, unless it runs on the same node: no rule allows it, and that method knows no mode.",
             { IsPermitted: true } => $"Yes, though no rule allows {(method is null ? all : "it")}: {target} is in mode {mode}.",
             _ => $"No: no rule allows {(method is null ? all : "it")}, and {target} is in mode {mode}.",
         });

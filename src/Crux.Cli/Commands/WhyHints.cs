@@ -5,8 +5,6 @@ namespace Crux.Cli.Commands;
 /// <summary>Where a question to <c>crux trust why</c> says less than a call does, and the call may fare otherwise than the answer.</summary>
 internal static class WhyHints
 {
-    private const string Quit = "/crux.v1.Lifecycle/Quit";
-
     /// <summary>A method as the rules of this caller and service know it: a call has its full name, and those rules may go by that.</summary>
     /// <exception cref="Failure">It may be one of several.</exception>
     public static string InFull(RuleSet set, TrustParty caller, TrustParty target, string method)
@@ -18,15 +16,13 @@ internal static class WhyHints
     }
 
     /// <summary>What to say beside the answer.</summary>
-    public static IEnumerable<string> Of(RuleSheet sheet, TrustParty caller, TrustParty target, string path, TrustVerdict verdict)
+    public static IEnumerable<string> Of(RuleSheet sheet, TrustParty caller, TrustParty target, string path)
     {
         if (sheet.Reply.Missing)
             yield return "There are newer rules, which this node doesn't have yet: this is by those before.";
         if (path.StartsWith("/-/", StringComparison.Ordinal) && path != "/-/-"
             && RuleQuestion.AboutSome(sheet.Set, caller, target).SelectMany(rule => rule.Methods).FirstOrDefault(named => named.EndsWith('*')) is { } whole)
             yield return $"A rule speaks of {whole}. If the method is one of those, ask for {whole[..^1]}{path[3..]}.";
-        if (path == Quit && verdict.Ground == TrustGround.NoRule)
-            yield return "That method knows no mode: without a rule a process on the same node may call it, and nobody else.";
         var own = sheet.Set.Rules.Where(rule => rule.From.Covers(caller.Group, caller.Name, TrustParty.ApiOf(caller.Name))).Select(rule => rule.To).Concat(sheet.Set.Modes.Select(mode => mode.Key));
         foreach (var instance in own.Where(to => to.Group == target.Group && TrustParty.ApiOf(to.Name) == target.Name).Distinct())
             yield return $"{instance} has rules or a mode of its own: ask for it by that name.";

@@ -57,7 +57,7 @@ internal sealed class CallGate
     {
         if (peer.IsOutdated)
         {
-            // One that was just being let in when the others were asked to go was not.
+            // It was not asked to go yet where its handshake overlapped the turn of keys.
             context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
             Refuse(context, StatusCode.Unavailable, "This connection's key was signed for an old key of this service: call on a new one.", notProcessed: true);
             return;

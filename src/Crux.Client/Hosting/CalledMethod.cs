@@ -7,7 +7,7 @@ namespace Crux.Client.Hosting;
 internal readonly record struct CalledMethod(string Path, int Target, bool IsPage = false)
 {
     /// <summary>Whether it has a guard of its own, for callers that no rule speaks of: <see cref="LifecycleService"/>.</summary>
-    public bool IsGuarded => !IsPage && Path == "/crux.v1.Lifecycle/Quit";
+    public bool IsGuarded => !IsPage && Path == CallerRules.QuitPath;
 
     /// <summary>What these rules say of it.</summary>
     public TrustVerdict By(CallerRules rules) => IsPage ? rules.JudgePage(Path) : rules.Judge(Path);
