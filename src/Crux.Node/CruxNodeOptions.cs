@@ -78,6 +78,11 @@ public sealed class CruxNodeOptions
     /// </summary>
     public TimeSpan KeyPeriod { get; set; } = TimeSpan.FromHours(24);
 
+    /// <summary>
+    /// Whether the flock's thread runs at nice -10 while it needs less than half a core, where the process may have that. Default false; fulcrum's own settings say true.
+    /// </summary>
+    public bool Precedence { get; set; }
+
     /// <summary>No operator's matter: tests change it.</summary>
     internal StewardOptions Steward { get; set; } = new();
 

@@ -27,6 +27,9 @@ internal sealed class FulcrumProcess : IAsyncDisposable
     /// <summary>How many sockets it has open.</summary>
     public int Sockets => new DirectoryInfo($"/proc/{_process.Id}/fd").EnumerateFileSystemInfos().Count(entry => entry.LinkTarget?.StartsWith("socket:", StringComparison.Ordinal) == true);
 
+    /// <summary>Its threads by name, each with its nice value.</summary>
+    public IReadOnlyList<(string Name, int Nice)> Threads => [.. Directory.GetDirectories($"/proc/{_process.Id}/task").SelectMany(ReadThread)];
+
     private static string Program => Path.Combine(AppContext.BaseDirectory, "fulcrum");
 
     public static FulcrumProcess Start(string directory, IEnumerable<string> arguments, params (string Key, string Value)[] environment) =>
@@ -39,6 +42,24 @@ internal sealed class FulcrumProcess : IAsyncDisposable
 
     /// <summary>That may have so many files open.</summary>
     public static FulcrumProcess StartWithFileLimit(int limit, string directory, IEnumerable<string> arguments) => Start("prlimit", directory, [$"--nofile={limit}", Program, .. arguments], []);
+
+    /// <summary>With a nice value that is so much higher than the test's.</summary>
+    public static FulcrumProcess StartNicer(int more, string directory, IEnumerable<string> arguments) => Start("nice", directory, [$"--adjustment={more}", Program, .. arguments], []);
+
+    // proc_pid_stat(5); nothing of one that has just ended.
+    private static (string, int)[] ReadThread(string folder)
+    {
+        try
+        {
+            var stat = File.ReadAllText(Path.Combine(folder, "stat"));
+            var nameEnd = stat.LastIndexOf(')');
+            return [(stat[(stat.IndexOf('(', StringComparison.Ordinal) + 1)..nameEnd], int.Parse(stat[(nameEnd + 2)..].Split(' ')[16], System.Globalization.CultureInfo.InvariantCulture))];
+        }
+        catch (IOException)
+        {
+            return [];
+        }
+    }
 
     private static FulcrumProcess Start(string program, string directory, IEnumerable<string> arguments, (string Key, string Value)[] environment)
     {

@@ -191,7 +191,7 @@ internal sealed class NodeParts : IAsyncDisposable
                 BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
                 clock.Now(),
                 store.Memory);
-            var flock = new FlockDriver(machine, confab, store, clock, loggers);
+            var flock = new FlockDriver(machine, confab, store, clock, loggers) { Scheduled = options.Precedence && confab is UdpConfab ? new CallingThread() : null };
             var keys = KeyBookFile.Read(FlockDirectory(options), out var keysProblem);
             var memory = new NodeMemory(
                 FileGroupStore.Open(options.StateDirectory, bloc, options.Flock), machine.Sealing.Uuid, machine.RememberedOrders, file.OperatorPublicKey, LocalNames.Open(options.Identities),

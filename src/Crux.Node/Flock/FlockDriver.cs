@@ -36,6 +36,7 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
     private readonly FlockReporter _reporter;
     private readonly FlockDisk _disk;
     private readonly Latest<GroupSnapshot> _snapshots;
+    private readonly Precedence? _precedence;
     private readonly FlockNews _news = new();
     private readonly FlockQuestions _questions = new();
     private readonly FlockOutbox _outbox = new();
@@ -82,6 +83,12 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
 
     /// <inheritdoc/>
     public Instant FencedUntil => new(Volatile.Read(ref _fencedUntil));
+
+    /// <summary>The loop's thread, where that is to have <see cref="Precedence"/>; only with a confab that keeps it while it waits.</summary>
+    internal IScheduledThread? Scheduled
+    {
+        init => _precedence = value is null ? null : new Precedence(value, _reporter.LogNoPrecedence);
+    }
 
     /// <summary>Why the flock evicted this node; null while it is a member, and again once it has proved to be well. Thread-safe.</summary>
     internal string? WhyEvicted => _whyEvicted;
@@ -203,6 +210,7 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
 
     private async ValueTask TurnAsync(byte[] buffer, Instant until)
     {
+        _precedence?.Mind(_clock.Now(), _busySince);
         TakeWritten();
         var drained = Receive(buffer);
         // No more than that: whoever asks without end must not keep the node from its own work.

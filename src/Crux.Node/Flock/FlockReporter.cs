@@ -153,6 +153,9 @@ internal sealed partial class FlockReporter : IDisposable
     [LoggerMessage(EventId = 1121, Level = LogLevel.Warning, Message = "Writing {Path} took {Seconds:0.0} s. Where voters need more than 1.8 s for that, no leader is elected: give --state a disk that is less busy.")]
     public partial void LogSlowVote(string path, double seconds);
 
+    [LoggerMessage(EventId = 1122, Level = LogLevel.Information, Message = "The flock's thread keeps the priority that it has: one was chosen for this process, or it may have no higher one (LimitNICE=-10 in the unit, 'ulimit -e 30'). Where all cores are busy it waits its turn.")]
+    public partial void LogNoPrecedence();
+
     public void Dispose() => _meter.Dispose();
 
     private static Measurement<long>[] Datagrams(ConfabCounters counters) =>
