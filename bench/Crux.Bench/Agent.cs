@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using Crux.System.Tests.Lab;
@@ -35,7 +36,10 @@ internal sealed class Agent(AgentKind kind, LabHost host, LabProcess process) : 
     public bool Listens => Hears && Has("tcp", ListeningState);
 
     /// <summary>Whether its port for datagrams is open. A fulcrum looks for its flock from then on, long before it serves streams.</summary>
-    public bool Hears => Has("udp", "");
+    public bool Hears => (HeardAt ??= Has("udp", "") ? Stopwatch.GetTimestamp() : null) is not null;
+
+    /// <summary>When that port was first seen open, by <see cref="Stopwatch"/>.</summary>
+    public long? HeardAt { get; private set; }
 
     /// <summary>What its host's interface has sent: bytes with Ethernet headers, and packets.</summary>
     public (long Bytes, long Packets) Sent

@@ -66,9 +66,17 @@ internal static class Contest
             agents.Add(agent);
             starting.Add(agent);
             var most = kind.HasSeed && agents.Count == 1 ? 0 : StartsAtOnce - 1;
-            await WhenAsync(agents, ListenLimit, () => Waiting(starting) <= most, cancellationToken);
+            // Not after the last: its port for datagrams starts the clock, and may open before the one before it serves streams.
+            if (agents.Count < lab.Hosts.Count)
+                await StartedAsync(() => Waiting(starting) <= most);
         }
-        await WhenAsync(agents, ListenLimit, () => starting.TrueForAll(agent => agent.Hears), cancellationToken);
+        await StartedAsync(() => starting.TrueForAll(agent => agent.Hears));
+
+        async Task StartedAsync(Func<bool> holds)
+        {
+            if (await WhenAsync(agents, ListenLimit, holds, cancellationToken) == TimeSpan.MaxValue)
+                throw new InvalidOperationException($"A {kind.Name} did not open its ports in {ListenLimit.TotalSeconds} s.\n{starting[0].Process.Story}");
+        }
     }
 
     // A socket that is open stays open: each is looked for until it is there.
@@ -80,7 +88,7 @@ internal static class Contest
 
     private static async Task<ContestResult> MeasureAsync(List<Agent> agents, TimeSpan listening, bool onlyStart, CancellationToken cancellationToken)
     {
-        var full = await WhenAsync(agents, ViewLimit, () => agents.TrueForAll(agent => agent.View.Count == agents.Count), cancellationToken);
+        var full = await WhenAsync(agents, ViewLimit, () => agents.TrueForAll(agent => agent.View.Count == agents.Count), cancellationToken, since: agents.Max(agent => agent.HeardAt));
         if (onlyStart)
             return new(listening, [full], double.NaN, double.NaN, double.NaN, [TimeSpan.MaxValue], Lost(agents, []));
         await WaitAsync(agents, Settling, cancellationToken);
@@ -129,10 +137,10 @@ internal static class Contest
         await WhenAsync(agents, 2 * span, () => Stopwatch.GetElapsedTime(began) >= span, cancellationToken);
     }
 
-    /// <summary>Looks at all logs until <paramref name="holds"/>; returns how long that took, or the limit where it never did.</summary>
-    public static Task<TimeSpan> WhenAsync(List<Agent> agents, TimeSpan limit, Func<bool> holds, CancellationToken cancellationToken) => WatchThread.RunAsync(() =>
+    /// <summary>Looks at all logs until <paramref name="holds"/>; returns how long that took, from now or <paramref name="since"/>, or the greatest span where it never did.</summary>
+    public static Task<TimeSpan> WhenAsync(List<Agent> agents, TimeSpan limit, Func<bool> holds, CancellationToken cancellationToken, long? since = null) => WatchThread.RunAsync(() =>
     {
-        var began = Stopwatch.GetTimestamp();
+        var began = since ?? Stopwatch.GetTimestamp();
         do
         {
             foreach (var agent in agents)

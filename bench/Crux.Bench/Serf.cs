@@ -29,7 +29,7 @@ internal static class Serf
 
     public static Bench Bench { get; } = new(
         "serf",
-        $"{AskedHosts} agents in {AskedHosts} namespaces on one bridge, Serf (LAN profile, encrypted, one seed that is up first) and then fulcrum (no seed), first with a whole network, then with 20 % of arriving UDP dropped by nftables. Starts are paced: as many at once as there are cores. Both are watched by their logs, read every 50 ms. Full view: from the moment when the last one's UDP port is open until each has told of all others; the mean of {Starts} starts (ADR 0051); without a view in 90 s, a start of Serf counts as 90 s and one of fulcrum breaks the promise. At rest: interface counters over 60 s, headers and ARP included. kill -9: two, one after another, until all survivors have told of it; the mean.",
+        $"{AskedHosts} agents in {AskedHosts} namespaces on one bridge, Serf (LAN profile, encrypted, one seed that is up first) and then fulcrum (no seed), first with a whole network, then with 20 % of arriving UDP dropped by nftables. Starts are paced: as many at once as there are cores. So Serf's are over in seconds and fulcrum's in a minute: all of Serf's joins are on the clock, and only fulcrum's last. Both are watched by their logs, read every 50 ms. Full view: from the moment when the last one's UDP port is open until each has told of all others; the mean of {Starts} starts (ADR 0051); without a view in 90 s, a start of Serf counts as 90 s and one of fulcrum breaks the promise. At rest: interface counters over 60 s, headers and ARP included. kill -9: two, one after another, until all survivors have told of it; the mean.",
         RunAsync)
     {
         NotKept = IsKept ? null : $"Not kept: bench/results/serf.md is of {NetLab.HostLimit} hosts, and this was of {AskedHosts}.",
@@ -47,6 +47,8 @@ internal static class Serf
             rows.AddRange(Compare(loss, ours, serf));
             notes.AddRange(Note(loss, ours, serf));
         }
+        var best = await WatchThread.RunAsync(() => Priority.OfThisThread);
+        notes.Add(Row.OfCount("the best nice value that was allowed", Invariant($"{best}: the watcher has it, fulcrum's flock asks for -10 (ADR 0063), Serf for none")));
         return [.. rows, .. notes, Row.OfCount("serf", version)];
     }
 
