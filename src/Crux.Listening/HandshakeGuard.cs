@@ -21,12 +21,12 @@ public sealed class HandshakeGuard(TimeProvider time, Func<TimeSpan>? threadTime
 
     /// <summary>
     /// The layer below TLS: passes a connection on to <paramref name="next"/> with its <see cref="MeteredHandshake"/> among its features, or closes it
-    /// and tells <paramref name="refused"/>.
+    /// and tells <paramref name="refused"/>. <paramref name="bound"/> is what the listener was bound to, which may be every address.
     /// </summary>
-    public async Task LetInAsync(ConnectionContext connection, ConnectionDelegate next, Action? refused = null)
+    public async Task LetInAsync(ConnectionContext connection, ConnectionDelegate next, IPEndPoint bound, Action? refused = null)
     {
         // Only a test's network has ends without addresses.
-        using var handshake = connection.RemoteEndPoint is IPEndPoint remote ? TryBegin(NetAddress.From(remote)) : null;
+        using var handshake = connection.RemoteEndPoint is IPEndPoint remote ? TryBegin(SourceOf(remote, bound)) : null;
         if (handshake is null && connection.RemoteEndPoint is IPEndPoint)
         {
             refused?.Invoke();
@@ -40,4 +40,10 @@ public sealed class HandshakeGuard(TimeProvider time, Func<TimeSpan>? threadTime
         }
         await next(connection);
     }
+
+    // Any user of this machine may speak from any of sixteen million loopback addresses. Only to a listener that is bound to one may each be a node.
+    private static NetAddress SourceOf(IPEndPoint remote, IPEndPoint bound) =>
+        NetAddress.From(IsLoopback(remote) && !IsLoopback(bound) ? new IPEndPoint(IPAddress.Loopback, 0) : remote);
+
+    private static bool IsLoopback(IPEndPoint end) => IPAddress.IsLoopback(end.Address.IsIPv4MappedToIPv6 ? end.Address.MapToIPv4() : end.Address);
 }

@@ -13,6 +13,9 @@ public sealed class HandshakeRoom(TimeProvider time)
     /// <summary>Handshakes under way at once, of one source.</summary>
     public const int MaxPerSource = 64;
 
+    /// <summary>From so many under way on, a source gets one at a time: or sixteen addresses that say nothing would hold all places for good.</summary>
+    public const int Crowded = MaxAtOnce / 2;
+
     /// <summary>So many may fail in a row before a source is turned away; a machine full of clients that are all too early stays below.</summary>
     public const int FailureBurst = 200;
 
@@ -47,7 +50,7 @@ public sealed class HandshakeRoom(TimeProvider time)
         var now = time.GetTimestamp();
         lock (_gate)
         {
-            if (_under >= MaxAtOnce || !TryFind(source, now, out var account) || account.Open >= MaxPerSource)
+            if (_under >= MaxAtOnce || !TryFind(source, now, out var account) || account.Open >= (_under < Crowded ? MaxPerSource : 1))
                 return null;
             account.Refill(time.GetElapsedTime(account.At, now).TotalSeconds, now);
             // What is under way may yet fail: its places are spoken for.

@@ -63,7 +63,7 @@ internal sealed class PeerHost : IAsyncDisposable
                 kestrel.Listen(new BoundedEndPoint(address.ToEndPoint(), ConnectionPlaces.Within(FileLimit.Read(), MaxConnections)), listen =>
                 {
                     listen.Protocols = HttpProtocols.Http2;
-                    listen.Use(next => connection => guard.LetInAsync(connection, next));
+                    listen.Use(next => connection => guard.LetInAsync(connection, next, address.ToEndPoint()));
                     listen.UseHttps(handshake);
                     listen.Use(Track);
                     listen.Use(GrpcHost.LetGo);

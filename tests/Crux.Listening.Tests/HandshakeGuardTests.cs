@@ -1,4 +1,6 @@
 using System.IO.Pipelines;
+using System.Net;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Crux.Listening.Tests;
@@ -147,6 +149,29 @@ public sealed class HandshakeGuardTests : IDisposable
         Assert.False(MayBegin(Source));
         _time.Advance(2 * Moment);
         Assert.True(MayBegin(Source));
+    }
+
+    [Theory]
+    [InlineData("127.0.1.", "10.0.0.9", HandshakeRoom.FailureBurst)]
+    [InlineData("::ffff:127.0.1.", "::", HandshakeRoom.FailureBurst)]
+    [InlineData("127.0.1.", "127.0.0.9", 250)]
+    [InlineData("10.0.1.", "10.0.0.9", 250)]
+    public async Task Loopback_addresses_are_one_source_to_a_listener_that_is_bound_to_none(string from, string to, int expected)
+    {
+        var letIn = 0;
+        for (var host = 1; host <= 250; host++)
+        {
+            var wire = new Pipe();
+            // Not disposed: its Abort cancels later, on the pool, and would throw there.
+            var connection = new DefaultConnectionContext
+            {
+                RemoteEndPoint = new IPEndPoint(IPAddress.Parse(from + host), 4000),
+                Transport = new Transport(wire.Reader, wire.Writer),
+            };
+            await _spender.Guard.LetInAsync(connection, _ => Task.FromResult(letIn++), new IPEndPoint(IPAddress.Parse(to), 23123));
+        }
+
+        Assert.Equal(expected, letIn);
     }
 
     [Fact]

@@ -40,7 +40,7 @@ public sealed class HandshakeRoomTests
     {
         var room = new HandshakeRoom(_time);
         var passes = new List<HandshakePass>();
-        for (uint source = 0; source < 100; source++)
+        for (uint source = 0; source < HandshakeRoom.MaxAtOnce; source++)
         {
             for (var i = 0; i < 2 * HandshakeRoom.MaxPerSource; i++)
             {
@@ -52,6 +52,21 @@ public sealed class HandshakeRoomTests
         Assert.Equal((HandshakeRoom.MaxAtOnce, HandshakeRoom.MaxAtOnce), (passes.Count, room.UnderWay));
         passes.ForEach(pass => pass.Succeeded());
         Assert.Equal(0, room.UnderWay);
+    }
+
+    [Fact]
+    public void Five_hundred_addresses_that_hold_all_that_they_get_leave_room_for_another()
+    {
+        var room = new HandshakeRoom(_time);
+        for (uint source = 0; source < 500; source++)
+        {
+            for (var i = 0; i < HandshakeRoom.MaxPerSource; i++)
+                _ = room.TryEnter(NetAddress.V4(0x0B000000 + source, 1));
+        }
+
+        using var pass = room.TryEnter(Source);
+
+        Assert.NotNull(pass);
     }
 
     [Fact]

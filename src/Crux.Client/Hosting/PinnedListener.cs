@@ -54,7 +54,7 @@ internal sealed class PinnedListener : IDisposable
     {
         _listening = listen;
         listen.Protocols = HttpProtocols.Http2;
-        listen.Use(next => connection => _guard.LetInAsync(connection, next, ServiceTelemetry.CountRefused));
+        listen.Use(next => connection => _guard.LetInAsync(connection, next, bind, ServiceTelemetry.CountRefused));
         listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = GreetAsync, HandshakeTimeout = HandshakeLimit });
         listen.Use(Identify);
     });
