@@ -9,6 +9,8 @@ namespace Crux.Daemon.Tour;
 /// </param>
 internal readonly record struct CallCounts(long Calls, long Failed, long Indeterminate)
 {
+    public long Answered => Calls - Failed - Indeterminate;
+
     public static CallCounts operator -(CallCounts after, CallCounts before) =>
         new(after.Calls - before.Calls, after.Failed - before.Failed, after.Indeterminate - before.Indeterminate);
 

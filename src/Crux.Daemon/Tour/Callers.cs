@@ -23,6 +23,7 @@ internal sealed class Callers(string socket, Story story) : IAsyncDisposable
     private CruxChannel? _channel;
     private Task[] _loops = [];
     private volatile string _servedBy = "";
+    private volatile bool _hasNodeDied;
     private long _calls, _failed, _indeterminate;
 
     /// <summary>Completes with the first answer.</summary>
@@ -38,6 +39,9 @@ internal sealed class Callers(string socket, Story story) : IAsyncDisposable
         _channel = CruxChannel.For("galumph2", options => options.Socket = socket);
         _loops = [.. Enumerable.Range(0, Loops).Select(loop => Task.Run(() => LoopAsync(new Galumph.GalumphClient(_channel), loop)))];
     }
+
+    /// <summary>A node is about to die: from now on the fate of a call that is not safe to repeat may be unknown.</summary>
+    public void ExpectDeath() => _hasNodeDied = true;
 
     public async Task StopAsync()
     {
@@ -57,9 +61,10 @@ internal sealed class Callers(string socket, Story story) : IAsyncDisposable
     {
         for (var i = 0; !_stop.IsCancellationRequested; i++)
         {
+            var isRegister = i % RegisterEvery == RegisterEvery - 1;
             try
             {
-                _servedBy = i % RegisterEvery == RegisterEvery - 1
+                _servedBy = isRegister
                     ? (await client.RegisterAsync(new GalumphInstance { Name = $"caller{loop}" }, Options())).ServedBy
                     : (await client.TableAsync(new TableRequest(), Options())).ServedBy;
                 Interlocked.Increment(ref _calls);
@@ -73,17 +78,17 @@ internal sealed class Callers(string socket, Story story) : IAsyncDisposable
             catch (RpcException problem)
             {
                 Interlocked.Increment(ref _calls);
-                Count(problem);
+                Count(problem, mayBeLost: isRegister && _hasNodeDied);
             }
         }
     }
 
     private CallOptions Options() => new(deadline: DateTime.UtcNow + CallDeadline, cancellationToken: _stop.Token);
 
-    private void Count(RpcException problem)
+    private void Count(RpcException problem, bool mayBeLost)
     {
         // Only the client library knows that the request had left for a node that then went silent; it marks the error.
-        if (problem.Trailers.GetValue(CruxTrailers.Reason) == CruxTrailers.Indeterminate)
+        if (mayBeLost && problem.Trailers.GetValue(CruxTrailers.Reason) == CruxTrailers.Indeterminate)
         {
             Interlocked.Increment(ref _indeterminate);
             return;

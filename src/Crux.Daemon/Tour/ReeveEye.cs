@@ -18,6 +18,7 @@ internal sealed class ReeveEye : IAsyncDisposable
             ThrowOperationCanceledOnCancellation = true,
             HttpHandler = new SocketsHttpHandler
             {
+                UseProxy = false,
                 ConnectCallback = async (_, cancel) =>
                 {
                     var connection = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Crux.Protos;
+using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Crux.Daemon.Tour;
@@ -144,6 +145,7 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
         var lost = flock.Leader!;
         var survivors = flock.Nodes.Where(node => node != lost).Sum(node => node.Points.Count);
         var before = story.Elapsed;
+        _callers!.ExpectDeath();
         await lost.AbortAsync();
         story.Say($"{lost.Name} is gone: its sockets closed, no goodbye. It led, held the registry and served {Second}");
 
@@ -159,7 +161,7 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
             return known.Steward == StewardState.Ready && known.Entries.Count == survivors;
         }, cancel);
         _summary.SecondsToRecover = (story.Elapsed - before).TotalSeconds;
-        story.Held($"A new steward, rebuilt from the reeves, lists all {survivors} surviving service points");
+        story.Held($"A new steward lists all {survivors} surviving service points");
         await CallsGoOnAsync(cancel);
         story.Held($"The calls went on: {_callers!.ServedBy}");
     }
@@ -181,8 +183,8 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
 
     private async Task CallsGoOnAsync(CancellationToken cancel)
     {
-        var enough = _callers!.Counts.Calls + CallsPerAct;
-        await UntilAsync($"{CallsPerAct} more calls", () => _callers.Counts.Calls >= enough, cancel);
+        var enough = _callers!.Counts.Answered + CallsPerAct;
+        await UntilAsync($"{CallsPerAct} more calls are answered", () => _callers.Counts.Answered >= enough, cancel);
     }
 
     private async Task ActAsync(string name, string title, Func<Task> play)
@@ -230,6 +232,10 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
             throw new TourBrokeException($"Waited {ActLimit.TotalSeconds:F0} s in vain until {what}.");
+        }
+        catch (RpcException problem)
+        {
+            throw new TourBrokeException($"A node could not be asked whether {what}: {problem.Status.Detail}");
         }
     }
 

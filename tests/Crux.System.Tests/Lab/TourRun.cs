@@ -26,7 +26,8 @@ internal sealed class TourRun : IAsyncDisposable
     {
         var lab = await NetLab.CreateAsync(0, cancellationToken);
         var temporary = Directory.CreateDirectory(lab.Directory.In("tmp")).FullName;
-        return new TourRun(lab, temporary, lab.Start("up", "env", [$"TMPDIR={temporary}", Programs.Fulcrum, "up", .. arguments]));
+        // Behind a proxy, as many machines are: nothing of the tour is for it.
+        return new TourRun(lab, temporary, lab.Start("up", "env", ["--unset=no_proxy", "--unset=NO_PROXY", "all_proxy=http://127.0.0.1:9", $"TMPDIR={temporary}", Programs.Fulcrum, "up", .. arguments]));
     }
 
     /// <summary>Waits until it has printed <paramref name="words"/>.</summary>
