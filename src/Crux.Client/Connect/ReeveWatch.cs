@@ -89,7 +89,7 @@ internal sealed class ReeveWatch(ReeveLink link, Selector selector, TimeSpan res
         }
     }
 
-    private DateTime Deadline() => link.Time.GetUtcNow().UtcDateTime + rescanPeriod;
+    private DateTime Deadline() => DateTime.UtcNow + rescanPeriod;
 
     private static async ValueTask<bool> TicksAsync(PeriodicTimer timer, CancellationToken stop)
     {

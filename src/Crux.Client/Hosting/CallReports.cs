@@ -61,7 +61,7 @@ internal sealed class CallReports(ReeveLink link, ServiceReporter reporter)
         }
         try
         {
-            await link.Rules.ReportAsync(request, deadline: link.Time.GetUtcNow().UtcDateTime + (5 * Period), cancellationToken: stop);
+            await link.Rules.ReportAsync(request, deadline: DateTime.UtcNow + (5 * Period), cancellationToken: stop);
         }
         catch (RpcException)
         {

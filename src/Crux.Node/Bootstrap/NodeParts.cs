@@ -96,7 +96,7 @@ internal sealed class NodeParts : IAsyncDisposable
                 .AddSingleton(facts)
                 .AddSingleton<IBootReport>(boot)
                 .AddSingleton<ITrafficReport>(new FlockTraffic(flock))
-                .AddSingleton<IRegistryReport>(new RegistryReport(flock, Reeve, _channels, clock.Time))
+                .AddSingleton<IRegistryReport>(new RegistryReport(flock, Reeve, _channels))
                 .AddSingleton<IOrderDesk>(_desk)
                 .AddSingleton<IKeyDesk>(new FlockKeyDesk(flock))
                 .AddSingleton(events)

@@ -4,7 +4,7 @@ using Grpc.Core;
 namespace Crux.Services.Health;
 
 /// <summary>The availability history, for the operator: asks the node that leads, and answers from this node's copy where that one is away.</summary>
-internal sealed class HealthDeskService(HealthminderDriver driver, IGroupView view, IPeers peers, TimeProvider time) : HealthDesk.HealthDeskBase
+internal sealed class HealthDeskService(HealthminderDriver driver, IGroupView view, IPeers peers) : HealthDesk.HealthDeskBase
 {
     /// <summary>How long the leader may take before this node's copy answers instead.</summary>
     public static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(3);
@@ -38,7 +38,7 @@ internal sealed class HealthDeskService(HealthminderDriver driver, IGroupView vi
         try
         {
             using var call = new Healthminder.HealthminderClient(peers.Connect(leader)).Show(
-                request, deadline: time.GetUtcNow().UtcDateTime + AskLimit, cancellationToken: cancellationToken);
+                request, deadline: DateTime.UtcNow + AskLimit, cancellationToken: cancellationToken);
             var parts = new List<ShowHealthReply>();
             await foreach (var part in call.ResponseStream.ReadAllAsync(cancellationToken))
                 parts.Add(part);

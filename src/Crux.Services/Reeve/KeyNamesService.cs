@@ -5,7 +5,7 @@ using Grpc.Core;
 namespace Crux.Services.Reeve;
 
 /// <summary>Tells an operator whether processes of some nodes asked for keys under a name: of this one from memory, of others by asking them.</summary>
-internal sealed class KeyNamesService(KeyGenerations generations, IGroupView view, TimeProvider time, IPeers? peers = null) : KeyNames.KeyNamesBase
+internal sealed class KeyNamesService(KeyGenerations generations, IGroupView view, IPeers? peers = null) : KeyNames.KeyNamesBase
 {
     /// <summary>Nodes asked after at once; who names more is answered about these.</summary>
     public const int MaxNodes = 64;
@@ -31,7 +31,7 @@ internal sealed class KeyNamesService(KeyGenerations generations, IGroupView vie
             if (peers is not null && view.Current.Find(node) is { } member)
             {
                 return await new KeyNamePeers.KeyNamePeersClient(peers.Connect(member)).AskAsync(
-                    new AskKeyNameRequest { Service = service }, deadline: time.GetUtcNow().UtcDateTime + AskLimit, cancellationToken: cancellationToken);
+                    new AskKeyNameRequest { Service = service }, deadline: DateTime.UtcNow + AskLimit, cancellationToken: cancellationToken);
             }
         }
         catch (Exception exception) when (exception is RpcException or ObjectDisposedException && !cancellationToken.IsCancellationRequested)

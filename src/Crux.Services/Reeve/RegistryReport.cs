@@ -5,7 +5,7 @@ using Grpc.Core;
 namespace Crux.Services.Reeve;
 
 /// <summary>The registry for the operator: asks the steward, and answers from this node's cache where it is away.</summary>
-public sealed class RegistryReport(IGroupView view, ReeveDriver reeve, IPeers peers, TimeProvider time) : IRegistryReport
+public sealed class RegistryReport(IGroupView view, ReeveDriver reeve, IPeers peers) : IRegistryReport
 {
     /// <summary>How long the steward may take before the cache answers instead.</summary>
     public static readonly TimeSpan ListLimit = TimeSpan.FromSeconds(2);
@@ -49,7 +49,7 @@ public sealed class RegistryReport(IGroupView view, ReeveDriver reeve, IPeers pe
     {
         var reply = new ListServicesReply();
         using var call = new Protos.Steward.StewardClient(peers.Connect(leader)).List(
-            new ListRequest(), deadline: time.GetUtcNow().UtcDateTime + ListLimit, cancellationToken: cancellationToken);
+            new ListRequest(), deadline: DateTime.UtcNow + ListLimit, cancellationToken: cancellationToken);
         await foreach (var part in call.ResponseStream.ReadAllAsync(cancellationToken))
         {
             reply.Entries.AddRange(part.Entries);

@@ -217,13 +217,13 @@ public sealed class StewardServiceTests
         await using var flock = await TestFlock.StartAsync(3);
         using var process = await BeatingProcess.StartAsync(flock[1], "galumph2_3", 4000, Quit);
         await ReadyAsync(flock, entries: 1);
-        var report = new RegistryReport(flock[2].View, flock[2].Reeve, flock[2].Peers, TimeProvider.System);
+        var report = new RegistryReport(flock[2].View, flock[2].Reeve, flock[2].Peers);
 
         var reply = await report.ListAsync(Quit);
         Assert.Equal("galumph2_3", Assert.Single(reply.Entries).Instance);
         Assert.Equal((Protos.StewardState.Ready, ""), (reply.Steward, reply.Note));
 
-        var closed = new RegistryReport(flock[2].View, flock[2].Reeve, new ClosedPeers(), TimeProvider.System);
+        var closed = new RegistryReport(flock[2].View, flock[2].Reeve, new ClosedPeers());
         Assert.StartsWith("steward is away", (await closed.ListAsync(Quit)).Note);
 
         await flock[0].StopPeerHostAsync();
