@@ -29,6 +29,7 @@ public sealed class TestFlock : IAsyncDisposable
 
     private readonly string _directory = Directory.CreateTempSubdirectory("crux-test-").FullName;
     private readonly LoopbackBlock _block = LoopbackBlock.Claim();
+    private volatile NodeId[] _revoked = [];
     private bool _isDisposed;
 
     private TestFlock(TestFlockOptions options)
@@ -76,7 +77,7 @@ public sealed class TestFlock : IAsyncDisposable
     {
         get
         {
-            var up = Nodes.Where(node => node.IsUp).ToList();
+            var up = Trusted;
             var named = up.Select(node => node.View.Leader).Distinct().ToList();
             return named is [{ } leader] ? up.Find(node => node.Id == leader) : null;
         }
@@ -85,6 +86,9 @@ public sealed class TestFlock : IAsyncDisposable
     internal TestNetwork Network { get; }
 
     internal MonotonicClock Clock { get; }
+
+    // One that was revoked runs on, and is no part of anything.
+    private List<TestNode> Trusted => [.. Nodes.Where(node => node.IsUp && !_revoked.Contains(node.Id))];
 
     /// <summary>Starts a flock, and returns when all its nodes see each other and have a leader whose steward has heard them all.</summary>
     /// <param name="nodes">How many, 1 to 50.</param>
@@ -163,7 +167,7 @@ public sealed class TestFlock : IAsyncDisposable
     /// <summary>Seals the flock as <c>crux flock seal</c> does, and returns when each node that is up has the birth record. Sealed already, it returns at once.</summary>
     public async Task SealAsync(CancellationToken cancellationToken = default)
     {
-        var up = Nodes.Where(node => node.IsUp).ToList();
+        var up = Trusted;
         if (up.Count == 0)
             throw new InvalidOperationException("No node is up that could be told.");
         await AskAsync(up[0], async it =>
@@ -184,17 +188,17 @@ public sealed class TestFlock : IAsyncDisposable
     public async Task ChangeRulesAsync(IEnumerable<string> lines, CancellationToken cancellationToken = default)
     {
         await SealAsync(cancellationToken);
-        var up = Nodes.Where(node => node.IsUp).ToList();
+        var up = Trusted;
         var revision = await AskAsync(up[0], it => it.ChangeRulesAsync(lines, cancellationToken));
         await UntilAllAsync(up, async it => await it.RevisionAsync(cancellationToken) >= revision, "all nodes to have the rules", cancellationToken);
     }
 
-    /// <summary>Has nobody trust a node any more, as <c>crux trust revoke</c> does, and returns when no other node that is up has it in view.</summary>
+    /// <summary>Has nobody trust a node any more, as <c>crux trust revoke</c> does, and returns when no other node that is up has it in view. It runs on, but nothing here counts it as up any more.</summary>
     public async Task RevokeAsync(TestNode node, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(node);
         var id = node.Id;
-        var others = Nodes.Where(other => other != node && other.IsUp).ToList();
+        var others = Trusted.FindAll(other => other != node);
         if (others.Count == 0)
             throw new InvalidOperationException($"No other node is up that could be told not to trust {node.Name}.");
         await AskAsync(others[0], async it =>
@@ -202,6 +206,7 @@ public sealed class TestFlock : IAsyncDisposable
             await it.RevokeAsync(id, cancellationToken);
             return true;
         });
+        _revoked = [.. _revoked, id];
         await UntilAsync(() => others.TrueForAll(other => other.View.Find(id) is null), $"{node.Name} to be out of everybody's view", cancellationToken);
     }
 
@@ -267,7 +272,7 @@ public sealed class TestFlock : IAsyncDisposable
 
     private bool IsWhole()
     {
-        var up = Nodes.Where(node => node.IsUp).ToList();
+        var up = Trusted;
         return Leader is not null && up.TrueForAll(node =>
             node.View is { IsSettled: true } view && view.Members.Length == up.Count && up.TrueForAll(other => view.Find(other.Id)?.Status == MemberStatus.Alive)
             && node.Up.Boot.IsBooted);

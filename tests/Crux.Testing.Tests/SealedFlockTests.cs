@@ -53,6 +53,19 @@ public sealed class SealedFlockTests
     }
 
     [Fact]
+    public async Task The_rest_is_a_whole_flock_whose_rules_can_be_changed_while_a_revoked_node_runs_on()
+    {
+        await using var flock = await TestFlock.StartAsync(nodes: 3, seed: 26, options => options.IsSealed = true, Stop);
+
+        await flock.RevokeAsync(flock.Nodes[0], Stop);
+        await flock.UntilWholeAsync(Stop);
+        await flock.ChangeRulesAsync(["allow web galumph2"], Stop);
+
+        Assert.True(flock.Nodes[0].IsUp);
+        Assert.Contains(flock.Leader, flock.Nodes.Skip(1));
+    }
+
+    [Fact]
     public async Task A_service_of_a_revoked_node_is_not_called_where_there_is_no_other_though_it_would_answer()
     {
         await using var flock = await TestFlock.StartAsync(nodes: 2, seed: 24, options => options.IsSealed = true, Stop);
