@@ -44,7 +44,7 @@ internal static class Targets
         Of("the leader stands still: a successor, 100 nodes", "leader-pause", 100, Counts.P99, 7, "s", run => Awaited(run, "successor")),
         .. Heal("two 5k halves heal", "partition-heal-10k", 10), .. Heal("two 5k halves heal after an hour", "partition-hour-10k", 1),
         .. Heal("two halves of 500 heal", "partition-heal", 10),
-        FencedHeal("two 5k halves heal", "partition-heal-10k", 1), FencedHeal("two halves of 500 heal", "partition-heal", 10),
+        FencedHeal("two 5k halves heal", "partition-heal-10k", 10), FencedHeal("two halves of 500 heal", "partition-heal", 10),
         .. Keys("a day, 1k", "keys-day", 2_160, 1_000_000), .. Keys("half an hour, 10k", "keys-10k", 44, 100_000),
         Of("two flocks cross-wired: views that change, 2 x 50", "cross-wired", 100, Counts.Worst, 0, "", run => run.ViewChanges),
         Of("two sealed flocks cross-wired: views that change, 2 x 50", "cross-wired-sealed", 10_000, Counts.Worst, 0, "", run => run.ViewChanges),
