@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Crux.Listening;
 
 /// <summary>The processor time of one thread, which .NET tells only for whole processes.</summary>
-internal static class ThreadTime
+public static class ThreadTime
 {
     private const int ClockThreadCpuTime = 3;
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Crux.Listening;
 
 namespace Crux.Node.Flock;
 
@@ -19,7 +20,7 @@ internal sealed partial class CallingThread : IScheduledThread
         _ => null,
     };
 
-    public TimeSpan Used => KernelClock.TryRead(KernelClock.OfThread, out var nanoseconds) ? TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick) : TimeSpan.Zero;
+    public TimeSpan Used => ThreadTime.Read();
 
     public bool TryChangeNice(int from, int to) =>
         SetAttributes is { } call
