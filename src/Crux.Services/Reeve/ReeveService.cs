@@ -71,7 +71,7 @@ internal sealed class ReeveService(
     public override async Task WatchNodes(WatchNodesRequest request, IServerStreamWriter<WatchNodesReply> responseStream, ServerCallContext context)
     {
         using var life = new StreamLife(context, lifetime);
-        var told = default(WatchNodesReply);
+        var told = default(Fingerprint);
         try
         {
             await foreach (var _ in EitherChange.WatchAsync(view.WatchAsync, rules.WatchAsync, life.Token))
@@ -82,9 +82,10 @@ internal sealed class ReeveService(
                 reply.NodeIds.AddRange(snapshot.Members.Select(member => EntryShape.ToProto(member.Id)));
                 reply.Bans.AddRange(inForce.Set.Bans.Select(RuleShape.ToProto));
                 reply.ShutOutIds.AddRange(snapshot.ShutOut.Select(EntryShape.ToProto));
-                if (told is not null && told.Equals(reply))
+                var news = Fingerprint.Of(reply);
+                if (news == told)
                     continue;
-                told = reply.Clone();
+                told = news;
                 // Not compared: what else moves in the view is no news here.
                 reply.Revision = snapshot.Revision;
                 await responseStream.WriteAsync(reply, life.Token);

@@ -15,12 +15,21 @@ internal static class RuleShape
 
     private const int MaxPathLength = 256;
 
-    public static TargetRules ToProto(RuleSet set, string group, InstanceName instance)
+    /// <summary>What concerns each of these; null where that is more than one answer may be. A rule about everybody is repeated for each, and made once.</summary>
+    public static List<TargetRules>? ToProto(RuleSet set, IEnumerable<(string Group, InstanceName Instance)> targets)
     {
-        var name = instance.ToString();
-        var reply = new TargetRules { Mode = (RuleMode)set.ModeOf(group, name, instance.Api) };
-        reply.Rules.AddRange(set.About(group, name, instance.Api).Select(ToProto));
-        return reply;
+        var made = new Dictionary<TrustRule, Rule>(ReferenceEqualityComparer.Instance);
+        var (all, bytes) = (new List<TargetRules>(), 0L);
+        foreach (var (group, instance) in targets)
+        {
+            var name = instance.ToString();
+            var one = new TargetRules { Mode = (RuleMode)set.ModeOf(group, name, instance.Api) };
+            one.Rules.AddRange(set.About(group, name, instance.Api).Select(rule => made.GetValueOrDefault(rule) ?? (made[rule] = ToProto(rule))));
+            if ((bytes += one.CalculateSize()) > LocalHosting.MaxAnswerBytes)
+                return null;
+            all.Add(one);
+        }
+        return all;
     }
 
     public static Rule ToProto(TrustRule rule) =>

@@ -28,20 +28,22 @@ internal sealed class RulesService(RuleBoard board, CallLog log, IGroupView view
                 log.Expect(new(group, instance.ToString()), [.. target.Expects]);
         }
         using var life = new StreamLife(context, lifetime);
-        var told = default(WatchRulesReply);
+        var told = default(Fingerprint);
         try
         {
             await foreach (var rules in board.WatchAsync(life.Token))
             {
                 if (rules.IsBlind)
                     continue;
-                var reply = new WatchRulesReply { Group = view.Current.Group };
-                reply.Targets.AddRange(targets.Select(target => RuleShape.ToProto(rules.Set, target.Group, target.Instance)));
+                var concerning = RuleShape.ToProto(rules.Set, targets)
+                    ?? throw RpcFault.Exhausted($"The rules about these {targets.Count} services are more than one answer may be: serve them in several processes, or have fewer rules about '*'.");
+                var reply = new WatchRulesReply { Group = view.Current.Group, Targets = { concerning } };
                 // A change elsewhere is no news here, and its number alone is not worth a message.
-                if (told is not null && told.Targets.Equals(reply.Targets))
+                var news = Fingerprint.Of(reply);
+                if (news == told)
                     continue;
+                told = news;
                 reply.Revision = rules.Set.Revision;
-                told = reply;
                 await responseStream.WriteAsync(reply, life.Token);
             }
         }
