@@ -5,6 +5,9 @@ namespace Crux.Services;
 /// <summary>How calls fail. Each message says what is wrong and, where the caller can do something, what.</summary>
 internal static class RpcFault
 {
+    /// <summary>Of a message, which may repeat whatever the caller sent; the middle of a longer one is left out, for its end says what to do.</summary>
+    public const int MaxLength = 1_024;
+
     /// <summary>The request can't be right, however often it is sent.</summary>
     public static RpcException Invalid(string message) => Fault(StatusCode.InvalidArgument, message);
 
@@ -31,5 +34,6 @@ internal static class RpcFault
         _ => failure.Message,
     };
 
-    private static RpcException Fault(StatusCode code, string message) => new(new Status(code, message));
+    private static RpcException Fault(StatusCode code, string message) =>
+        new(new Status(code, message.Length <= MaxLength ? message : $"{message[..(MaxLength / 2)]}...{message[^((MaxLength / 2) - 3)..]}"));
 }
