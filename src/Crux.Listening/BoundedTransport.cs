@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
@@ -14,10 +15,15 @@ public sealed class BoundedTransport(IOptions<SocketTransportOptions> options, I
 {
     private readonly SocketTransportFactory _sockets = new(options, loggers);
 
+    /// <summary>The places of the server's Unix sockets, whose addresses can't carry any; null leaves those as they are.</summary>
+    public ConnectionPlaces? UnixPlaces { get; init; }
+
     /// <inheritdoc/>
-    public bool CanBind(EndPoint endpoint) => endpoint is BoundedEndPoint;
+    public bool CanBind(EndPoint endpoint) => PlacesOf(endpoint) is not null;
 
     /// <inheritdoc/>
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        new BoundedListener(await _sockets.BindAsync(endpoint, cancellationToken), ((BoundedEndPoint)endpoint).Places, new ListenerReporter(loggers.CreateLogger<BoundedListener>(), TimeProvider.System));
+        new BoundedListener(await _sockets.BindAsync(endpoint, cancellationToken), PlacesOf(endpoint)!, new ListenerReporter(loggers.CreateLogger<BoundedListener>(), TimeProvider.System));
+
+    private ConnectionPlaces? PlacesOf(EndPoint endpoint) => endpoint is UnixDomainSocketEndPoint ? UnixPlaces : (endpoint as BoundedEndPoint)?.Places;
 }

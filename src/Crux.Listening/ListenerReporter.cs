@@ -19,6 +19,6 @@ internal sealed partial class ListenerReporter(ILogger logger, TimeProvider time
         LogFull(at, places);
     }
 
-    [LoggerMessage(EventId = 5201, Level = LogLevel.Warning, Message = "New connections to {Address} wait: {Places} are open, and this process takes no more. 'ss -tn' shows whose they are; if they are honest, let it open more files (LimitNOFILE).")]
+    [LoggerMessage(EventId = 5201, Level = LogLevel.Warning, Message = "New connections to {Address} wait: {Places} are open, and this process takes no more. 'ss -tnxp' shows whose they are; if they are honest, let it open more files (LimitNOFILE).")]
     private partial void LogFull(EndPoint address, int places);
 }

@@ -61,6 +61,22 @@ public sealed class BoundedListenerTests
         Assert.Equal(0, places.Free.CurrentCount);
     }
 
+    [Fact]
+    public async Task A_unix_socket_is_bounded_where_it_was_given_places_and_else_left_alone()
+    {
+        // Abstract: it has no file.
+        var path = new UnixDomainSocketEndPoint($"\0crux-{Guid.NewGuid():N}");
+        var options = Options.Create(new SocketTransportOptions());
+        var places = new ConnectionPlaces(1);
+        Assert.False(new BoundedTransport(options, NullLoggerFactory.Instance).CanBind(path));
+
+        await using var listener = await new BoundedTransport(options, NullLoggerFactory.Instance) { UnixPlaces = places }.BindAsync(path, Cancel);
+        using var client = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        await client.ConnectAsync(path, Cancel);
+        await using var accepted = await listener.AcceptAsync(Cancel);
+        Assert.Equal(0, places.Free.CurrentCount);
+    }
+
     private static ValueTask<IConnectionListener> ListenAsync(ConnectionPlaces places) =>
         new BoundedTransport(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance).BindAsync(new BoundedEndPoint(new(IPAddress.Loopback, 0), places), Cancel);
 
