@@ -136,6 +136,8 @@ internal sealed class GrpcHost : IAsyncDisposable
         builder.Services.AddRoutingCore();
         builder.Services.AddSingleton(new QuitInterceptor(_quit.Token));
         builder.Services.AddGrpc(grpc => grpc.Interceptors.Add<QuitInterceptor>());
+        // Nothing of ours packs its messages, and one that is packed may be a thousand times as large as it seems. Last: gRPC fills a list that it finds empty.
+        builder.Services.PostConfigure<GrpcServiceOptions>(grpc => grpc.CompressionProviders.Clear());
         services(builder.Services);
         var app = builder.Build();
         app.Use(Count);

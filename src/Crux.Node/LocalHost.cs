@@ -1,15 +1,14 @@
 using System.Net.Sockets;
 using System.Text;
+using Crux.Listening;
 using Crux.Node.Security;
-using Crux.Services;
-using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Connections.Features;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Crux.Node;
 
@@ -19,17 +18,11 @@ namespace Crux.Node;
 /// </summary>
 internal sealed class LocalHost : IAsyncDisposable
 {
-    /// <summary>Connections at once over the socket: what a machine full of processes has, four times. One more is closed at once.</summary>
-    public const int MaxConnections = 4_096;
-
-    /// <summary>Connections at once of one user; a process has one, and one more where it watches very much. The next is closed at once.</summary>
-    public const int MaxConnectionsPerUser = 1_024;
-
-    /// <summary>Calls at once of one user, streams that are open included: half of the watches and of the beating processes that a node has. The next is answered RESOURCE_EXHAUSTED.</summary>
-    public const int MaxCallsPerUser = 2_048;
-
     /// <summary>Streams that one connection may have open: every watch of a process is one, and not every language opens a second connection.</summary>
     public const int MaxStreamsPerConnection = 1_024;
+
+    /// <summary>What a call may send ahead of what is read of it, and a connection four times that. Kestrel's own megabyte is for long wires, and a user has a thousand connections.</summary>
+    private const int WindowBytes = 128 * 1024;
 
     private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
         | UnixFileMode.GroupRead | UnixFileMode.GroupExecute;
@@ -40,28 +33,27 @@ internal sealed class LocalHost : IAsyncDisposable
     private const UnixFileMode SocketMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.GroupWrite;
 
     private readonly string _path;
-    private readonly UserShares _connections = new(MaxConnectionsPerUser);
-    private readonly UserShares _calls = new(MaxCallsPerUser);
-    private readonly Func<PeerProcess, uint> _userOf;
     private readonly GrpcHost _host;
 
+    /// <param name="places">Connections at once; more wait in the kernel.</param>
     /// <param name="userOf">Whose process is at the other end; the kernel says it, unless a test does.</param>
     public LocalHost(
-        string path, Socket door, OperatorConnections operators, OperatorGate gate, ILoggerFactory loggers, Action<IServiceCollection> services, Action<IEndpointRouteBuilder> map,
-        Func<PeerProcess, uint>? userOf = null)
+        string path, Socket door, int places, OperatorConnections operators, OperatorGate gate, TimeProvider time, ILoggerFactory loggers, Action<IServiceCollection> services,
+        Action<IEndpointRouteBuilder> map, Func<PeerProcess, uint>? userOf = null)
     {
         _path = Path.GetFullPath(path);
-        _userOf = userOf ?? (process => process.User);
+        var users = new UserGate(places, userOf ?? (process => process.User), time);
         _host = new GrpcHost(
             loggers,
             door,
             kestrel =>
             {
-                kestrel.Limits.MaxConcurrentConnections = MaxConnections;
+                kestrel.Limits.Http2.InitialStreamWindowSize = WindowBytes;
+                kestrel.Limits.Http2.InitialConnectionWindowSize = 4 * WindowBytes;
                 kestrel.ListenUnixSocket(_path, listen =>
                 {
                     listen.Protocols = HttpProtocols.Http2;
-                    listen.Use(Share);
+                    listen.Use(next => connection => users.LetInAsync(connection, next));
                     listen.Use(GrpcHost.LetGo);
                 });
                 // crux opens TLS itself and speaks as over the socket from there on.
@@ -74,12 +66,16 @@ internal sealed class LocalHost : IAsyncDisposable
             },
             provided =>
             {
+                provided.Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = WindowBytes);
+                provided.AddSingleton<IConnectionListenerFactory>(provider =>
+                    new BoundedTransport(provider.GetRequiredService<IOptions<SocketTransportOptions>>(), loggers) { UnixPlaces = new ConnectionPlaces(places) });
                 provided.AddSingleton<IConnectionListenerFactory>(operators);
+                provided.AddSingleton<MeteredAnswers>().AddGrpc(grpc => grpc.Interceptors.Add<MeteredAnswers>());
                 services(provided);
             },
             map,
             MaxStreamsPerConnection,
-            (context, next) => ShareAsync(context, inner => gate.InvokeAsync(inner, next)));
+            (context, next) => users.InvokeAsync(context, inner => gate.InvokeAsync(inner, next)));
     }
 
     /// <summary>
@@ -134,51 +130,6 @@ internal sealed class LocalHost : IAsyncDisposable
     public Task AbortAsync() => _host.AbortAsync();
 
     public ValueTask DisposeAsync() => _host.DisposeAsync();
-
-    private ConnectionDelegate Share(ConnectionDelegate next) => async connection =>
-    {
-        var process = connection.Features.Get<IConnectionSocketFeature>() is { } feature ? PeerProcess.Of(feature.Socket) : null;
-        connection.Features.Set(process);
-        var user = process is null ? uint.MaxValue : _userOf(process);
-        if (!_connections.TryAdd(user))
-        {
-            connection.Abort(new ConnectionAbortedException("The user's processes have too many connections."));
-            return;
-        }
-        if (UserShares.IsCounted(user))
-            connection.Features.Set(new LocalUser(user));
-        try
-        {
-            await next(connection);
-        }
-        finally
-        {
-            _connections.Remove(user);
-        }
-    };
-
-    private async Task ShareAsync(HttpContext context, RequestDelegate next)
-    {
-        if (context.Features.Get<LocalUser>() is not { Id: var user })
-        {
-            await next(context);
-            return;
-        }
-        if (!_calls.TryAdd(user))
-        {
-            BareAnswer.Refuse(
-                context, StatusCode.ResourceExhausted, $"The processes of user {user} have {MaxCallsPerUser} calls to this node open, and that is the most of one user: end some, or run them as several users.");
-            return;
-        }
-        try
-        {
-            await next(context);
-        }
-        finally
-        {
-            _calls.Remove(user);
-        }
-    }
 
     private static NodeStartException Explain(string path, Exception problem) => new(
         $"The socket {path} can't be opened: {problem.Message} Make its directory writable for the user that runs fulcrum, or name another with --socket.", problem);

@@ -19,9 +19,6 @@ namespace Crux.Node;
 /// </summary>
 internal sealed class PeerHost : IAsyncDisposable
 {
-    /// <summary>Connections at once: one from each node of a large flock, and room for those that are being replaced.</summary>
-    public const int MaxConnections = 20_000;
-
     /// <summary>
     /// Streams that one connection may have open. A reeve has one to its steward, a follower one more, and a few calls beside them; each
     /// costs some 10 KB, and Kestrel keeps twice as many for who resets them.
@@ -40,7 +37,8 @@ internal sealed class PeerHost : IAsyncDisposable
     private readonly GrpcHost _host;
 
     public PeerHost(
-        NetAddress address, Socket port, PeerTls tls, HandshakeGuard guard, PeerDoor door, PeerConnections connections, OperatorConnections operators, ILoggerFactory loggers, Action<IServiceCollection> services, Action<IEndpointRouteBuilder> map)
+        NetAddress address, Socket port, int places, PeerTls tls, HandshakeGuard guard, PeerDoor door, PeerConnections connections, OperatorConnections operators, ILoggerFactory loggers,
+        Action<IServiceCollection> services, Action<IEndpointRouteBuilder> map)
     {
         (_address, _tls, _connections, _operators) = (address, tls, connections, operators);
         var handshake = new TlsHandshakeCallbackOptions
@@ -60,7 +58,7 @@ internal sealed class PeerHost : IAsyncDisposable
             {
                 kestrel.Limits.Http2.KeepAlivePingDelay = KeepAliveDelay;
                 kestrel.Limits.Http2.KeepAlivePingTimeout = KeepAliveLimit;
-                kestrel.Listen(new BoundedEndPoint(address.ToEndPoint(), ConnectionPlaces.Within(FileLimit.Read(), MaxConnections)), listen =>
+                kestrel.Listen(new BoundedEndPoint(address.ToEndPoint(), new ConnectionPlaces(places)), listen =>
                 {
                     listen.Protocols = HttpProtocols.Http2;
                     listen.Use(next => connection => guard.LetInAsync(connection, next, address.ToEndPoint()));

@@ -14,7 +14,8 @@ internal sealed class HostileFrames(Func<CancellationToken, Task<Stream?>> open,
 {
     private const int Batch = 200;
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(10);
-    private const byte Headers = 1, Reset = 3, Settings = 4, Ping = 6, EndOfStreamAndHeaders = 5;
+    private const byte Data = 0, Headers = 1, Reset = 3, Settings = 4, Ping = 6, WindowUpdate = 8;
+    private const byte EndOfStream = 1, EndOfHeaders = 4, EndOfStreamAndHeaders = EndOfStream | EndOfHeaders;
 
     private readonly byte[] _request = Request(path);
 
@@ -32,6 +33,29 @@ internal sealed class HostileFrames(Func<CancellationToken, Task<Stream?>> open,
 
     /// <summary>Whether the connections were let in at all.</summary>
     public long Opened { get; private set; }
+
+    /// <summary>Calls on the first streams of a connection, with leave to answer a gigabyte.</summary>
+    public static byte[] Calls(string path, ReadOnlySpan<byte> body, int count)
+    {
+        using var batch = new MemoryStream();
+        Frame(batch, Settings, 0, 0, [0, 4, 0x40, 0, 0, 0]);
+        Frame(batch, WindowUpdate, 0, 0, [0x40, 0, 0, 0]);
+        for (var stream = 1u; stream < 2 * count; stream += 2)
+        {
+            Frame(batch, Headers, EndOfHeaders, stream, Request(path));
+            Frame(batch, Data, EndOfStream, stream, body);
+        }
+        return batch.ToArray();
+    }
+
+    /// <summary>Gives up what <see cref="Calls"/> began.</summary>
+    public static byte[] Resets(int count)
+    {
+        using var batch = new MemoryStream();
+        for (var stream = 1u; stream < 2 * count; stream += 2)
+            Frame(batch, Reset, 0, stream, [0, 0, 0, 8]);
+        return batch.ToArray();
+    }
 
     /// <param name="frames">How many.</param>
     /// <param name="pace">How fast.</param>

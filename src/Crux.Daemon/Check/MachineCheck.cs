@@ -6,8 +6,8 @@ namespace Crux.Daemon.Check;
 /// <summary>What the machine itself offers: a steady clock, room for sockets, enough file descriptors.</summary>
 internal static class MachineCheck
 {
-    /// <summary>One for each of ten thousand reeves, and the quarter that their port leaves to the rest of the node.</summary>
-    public const int EnoughFileDescriptors = 16_384;
+    /// <summary>One for each of ten thousand reeves, those of the socket, and the quarter that both leave to the rest of the node.</summary>
+    public const int EnoughFileDescriptors = 20_000;
 
     /// <summary>What the flock asks for its UDP socket.</summary>
     public const int EnoughReceiveBytes = Crux.Node.Confab.UdpConfab.ReceiveBufferBytes;

@@ -83,11 +83,14 @@ internal sealed class NodeParts : IAsyncDisposable
         _banned = new BannedKeys(board, flock, _generations);
         _addressWatch = new AddressWatch(flock.Address, options, () => flock.Current, network, clock, new AddressReporter(loggers.CreateLogger(AddressReporter.Category), events));
         _socketWatch = new SocketWatch(Path.GetFullPath(options.Socket), clock.Time, loggers.CreateLogger(BootReporter.Category), events);
+        var places = NodePlaces.Within(FileLimit.Read());
         Local = new LocalHost(
             options.Socket,
             doors.Local,
+            places.Local,
             operators,
             new OperatorGate(_operators, options.SocketRole, options.SocketGroupRole, loggers),
+            clock.Time,
             loggers,
             services => services
                 .AddSingleton(memory.Names)
@@ -113,7 +116,8 @@ internal sealed class NodeParts : IAsyncDisposable
                 routes.MapOperator();
             });
         Peers = new PeerHost(
-            flock.Address, doors.Peers, tls, new HandshakeGuard(TimeProvider.System), door, _connections, operators, loggers, services => services.AddSingleton(board).AddSingleton(_generations).AddCruxPeerServices(flock, Steward, Healthminder), routes => routes.MapCruxPeerServices());
+            flock.Address, doors.Peers, places.Peers, tls, new HandshakeGuard(TimeProvider.System), door, _connections, operators, loggers,
+            services => services.AddSingleton(board).AddSingleton(_generations).AddCruxPeerServices(flock, Steward, Healthminder), routes => routes.MapCruxPeerServices());
     }
 
     /// <summary>The version of this build.</summary>

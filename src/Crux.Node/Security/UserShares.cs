@@ -2,39 +2,70 @@ namespace Crux.Node.Security;
 
 /// <summary>How much each user's processes have of something that the Unix socket gives: one that goes wild must not have all that there is.</summary>
 /// <param name="most">What one user may have at once.</param>
-/// <remarks>Thread-safe. Root's and fulcrum's own are not counted: who has root has the machine.</remarks>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class UserShares(int most)
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<uint, int> _byUser = [];
+    private readonly Dictionary<uint, Share> _byUser = [];
 
-    /// <summary>Whether a user's shares are counted at all.</summary>
-    public static bool IsCounted(uint user) => user != 0 && user != Posix.EffectiveUser;
+    public int Most => most;
 
-    /// <summary>Gives one; false where the user has enough of them.</summary>
-    public bool TryAdd(uint user)
+    /// <summary>Gives so much; false where the user would have too much.</summary>
+    public bool TryTake(uint user, int amount = 1)
     {
-        if (!IsCounted(user))
-            return true;
         lock (_gate)
         {
-            var held = _byUser.GetValueOrDefault(user);
-            if (held >= most)
+            var share = _byUser.GetValueOrDefault(user);
+            if (amount > most - (share?.Held ?? 0))
                 return false;
-            _byUser[user] = held + 1;
+            if (share is null)
+                _byUser.Add(user, share = new Share());
+            share.Held += amount;
             return true;
         }
     }
 
-    /// <summary>Takes one back that has ended.</summary>
-    public void Remove(uint user)
+    /// <summary>Gives so much once the user has given back enough; false where that takes too long. What fits goes past what waits: a large request must not hold up a beat.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">It is more than a whole share.</exception>
+    public async ValueTask<bool> TryTakeAsync(uint user, int amount, TimeSpan patience, TimeProvider time)
     {
-        if (!IsCounted(user))
-            return;
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(amount, most);
+        Share share;
+        Waiter waiter;
         lock (_gate)
         {
-            if (--_byUser[user] == 0)
+            if (TryTake(user, amount))
+                return true;
+            (share, waiter) = (_byUser[user], new Waiter(amount));
+            share.Waiting.Add(waiter);
+        }
+        await waiter.Task.WaitAsync(patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+            return !share.Waiting.Remove(waiter);
+    }
+
+    /// <summary>Takes back what was given.</summary>
+    public void Return(uint user, int amount = 1)
+    {
+        lock (_gate)
+        {
+            var share = _byUser[user];
+            share.Held -= amount;
+            share.Waiting.RemoveAll(waiter => TryTake(user, waiter.Amount) && waiter.TrySetResult());
+            if (share.Held == 0)
                 _byUser.Remove(user);
         }
+    }
+
+    private sealed class Share
+    {
+        public int Held { get; set; }
+
+        public List<Waiter> Waiting { get; } = [];
+    }
+
+    private sealed class Waiter(int amount) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public int Amount => amount;
     }
 }

@@ -1,4 +1,5 @@
 using Crux.Node.Security;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Crux.Node.Tests.Security;
 
@@ -7,25 +8,51 @@ public sealed class UserSharesTests
     private const int Most = 100;
     private const uint Stranger = 61_234;
 
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    private readonly UserShares _users = new(Most);
+    private readonly FakeTimeProvider _time = new();
+
     [Fact]
     public void A_user_whose_processes_go_wild_has_its_share_and_others_have_theirs()
     {
-        var users = new UserShares(Most);
         for (var i = 0; i < Most; i++)
-            Assert.True(users.TryAdd(Stranger));
-        Assert.False(users.TryAdd(Stranger));
-        Assert.True(users.TryAdd(Stranger + 1));
+            Assert.True(_users.TryTake(Stranger));
+        Assert.False(_users.TryTake(Stranger));
+        Assert.True(_users.TryTake(Stranger + 1));
 
-        users.Remove(Stranger);
-        Assert.True(users.TryAdd(Stranger));
-        Assert.False(users.TryAdd(Stranger));
+        _users.Return(Stranger);
+        Assert.True(_users.TryTake(Stranger));
+        Assert.False(_users.TryTake(Stranger));
     }
 
     [Fact]
-    public void Root_and_the_daemons_own_user_are_not_counted()
+    public async Task Who_waits_is_given_what_comes_back_as_soon_as_it_is_enough_for_him()
     {
-        var users = new UserShares(Most);
-        for (var i = 0; i <= Most; i++)
-            Assert.True(users.TryAdd(0) && users.TryAdd(Posix.EffectiveUser));
+        Assert.True(_users.TryTake(Stranger, Most));
+        var large = _users.TryTakeAsync(Stranger, 80, Patience, _time);
+        var small = _users.TryTakeAsync(Stranger, 10, Patience, _time);
+
+        _users.Return(Stranger, 30);
+        Assert.True(await small);
+        Assert.False(large.IsCompleted);
+        _users.Return(Stranger, 70);
+        Assert.True(await large);
+
+        Assert.False(_users.TryTake(Stranger, 11));
+        Assert.True(_users.TryTake(Stranger, 10));
+    }
+
+    [Fact]
+    public async Task Who_has_waited_in_vain_is_given_nothing_later()
+    {
+        Assert.True(_users.TryTake(Stranger, Most));
+        var waiting = _users.TryTakeAsync(Stranger, 1, Patience, _time);
+
+        _time.Advance(Patience);
+        Assert.False(await waiting);
+        _users.Return(Stranger, Most);
+
+        Assert.True(_users.TryTake(Stranger, Most));
     }
 }
