@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Text;
 using Crux.Listening;
 using Crux.Node.Security;
+using Crux.Node.Users;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

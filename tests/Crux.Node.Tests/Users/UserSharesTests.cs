@@ -1,7 +1,7 @@
-using Crux.Node.Security;
+using Crux.Node.Users;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Crux.Node.Tests.Security;
+namespace Crux.Node.Tests.Users;
 
 public sealed class UserSharesTests
 {

@@ -1,4 +1,4 @@
-namespace Crux.Node.Security;
+namespace Crux.Node.Users;
 
 /// <summary>How much each user's processes have of something that the Unix socket gives: one that goes wild must not have all that there is.</summary>
 /// <param name="most">What one user may have at once.</param>

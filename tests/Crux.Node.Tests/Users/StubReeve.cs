@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Crux.Protos;
 using Grpc.Core;
 
-namespace Crux.Node.Tests.Security;
+namespace Crux.Node.Tests.Users;
 
 /// <summary>Answers at once, or keeps a call until its caller leaves.</summary>
 internal sealed class StubReeve : Reeve.ReeveBase

@@ -1,11 +1,11 @@
 using System.Net.Sockets;
-using Crux.Node.Security;
+using Crux.Node.Users;
 using Crux.Protos;
 using Crux.System.Load;
 using Grpc.Core;
-using static Crux.Node.Tests.Security.SharedSocket;
+using static Crux.Node.Tests.Users.SharedSocket;
 
-namespace Crux.Node.Tests.Security;
+namespace Crux.Node.Tests.Users;
 
 /// <summary>A process that may open the socket and means no good.</summary>
 public sealed class SocketAttackTests

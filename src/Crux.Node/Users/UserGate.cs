@@ -1,3 +1,4 @@
+using Crux.Node.Security;
 using Crux.Services;
 using Crux.Services.Operator;
 using Grpc.Core;
@@ -6,7 +7,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Crux.Node.Security;
+namespace Crux.Node.Users;
 
 /// <summary>Holds each user of the Unix socket to a share of its connections and calls. Root and fulcrum's own user are not counted: who has root has the machine.</summary>
 /// <param name="places">Connections that the socket has in all.</param>

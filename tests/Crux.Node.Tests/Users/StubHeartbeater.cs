@@ -1,7 +1,7 @@
 using Crux.Protos;
 using Grpc.Core;
 
-namespace Crux.Node.Tests.Security;
+namespace Crux.Node.Tests.Users;
 
 /// <summary>Answers every beat.</summary>
 internal sealed class StubHeartbeater : Heartbeater.HeartbeaterBase

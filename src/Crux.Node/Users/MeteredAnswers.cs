@@ -4,7 +4,7 @@ using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Microsoft.Extensions.Hosting;
 
-namespace Crux.Node.Security;
+namespace Crux.Node.Users;
 
 /// <summary>
 /// Counts the answers that a user of the socket has not read yet, each of which is a copy in this process. One that is too much ends its call with RESOURCE_EXHAUSTED:

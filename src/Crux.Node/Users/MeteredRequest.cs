@@ -7,7 +7,7 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Crux.Node.Security;
+namespace Crux.Node.Users;
 
 /// <summary>
 /// The body of one call, of which gRPC is given a message only when its user's share has room for the whole of it. Until then it is not read, and HTTP/2 holds its sender back.

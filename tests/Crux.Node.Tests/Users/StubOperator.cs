@@ -1,7 +1,7 @@
 using Crux.Protos;
 using Grpc.Core;
 
-namespace Crux.Node.Tests.Security;
+namespace Crux.Node.Tests.Users;
 
 /// <summary>Tells of one event, and keeps the stream until its caller leaves.</summary>
 internal sealed class StubOperator : Protos.Operator.OperatorBase

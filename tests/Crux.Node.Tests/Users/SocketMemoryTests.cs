@@ -1,13 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
-using Crux.Node.Security;
+using Crux.Node.Users;
 using Crux.Protos;
 using Crux.Services;
 using Crux.System.Load;
 using Grpc.Core;
-using static Crux.Node.Tests.Security.SharedSocket;
+using static Crux.Node.Tests.Users.SharedSocket;
 
-namespace Crux.Node.Tests.Security;
+namespace Crux.Node.Tests.Users;
 
 /// <summary>What one user of the socket can make the node keep: by what it sends, and by what it does not read.</summary>
 public sealed class SocketMemoryTests

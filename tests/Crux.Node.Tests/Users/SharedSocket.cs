@@ -11,7 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Crux.Node.Tests.Security;
+namespace Crux.Node.Tests.Users;
 
 /// <summary>A node's socket with stubs behind it. The kernel would say that all who connect are this test's user, so the test says whose they are.</summary>
 internal sealed class SharedSocket : IAsyncDisposable
