@@ -34,11 +34,11 @@ internal sealed class HostileFrames(Func<CancellationToken, Task<Stream?>> open,
     /// <summary>Whether the connections were let in at all.</summary>
     public long Opened { get; private set; }
 
-    /// <summary>Calls on the first streams of a connection, with leave to answer a gigabyte.</summary>
-    public static byte[] Calls(string path, ReadOnlySpan<byte> body, int count)
+    /// <summary>Calls on the first streams of a connection, with leave to answer a gigabyte, or nothing but heads.</summary>
+    public static byte[] Calls(string path, ReadOnlySpan<byte> body, int count, bool takesAnswers = true)
     {
         using var batch = new MemoryStream();
-        Frame(batch, Settings, 0, 0, [0, 4, 0x40, 0, 0, 0]);
+        Frame(batch, Settings, 0, 0, [0, 4, (byte)(takesAnswers ? 0x40 : 0), 0, 0, 0]);
         Frame(batch, WindowUpdate, 0, 0, [0x40, 0, 0, 0]);
         for (var stream = 1u; stream < 2 * count; stream += 2)
         {

@@ -1,3 +1,4 @@
+using Crux.Listening;
 using Crux.Node.Security;
 using Crux.Services;
 using Crux.Services.Operator;
@@ -9,10 +10,10 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Crux.Node.Users;
 
-/// <summary>Holds each user of the Unix socket to a share of its connections and calls. Root and fulcrum's own user are not counted: who has root has the machine.</summary>
+/// <summary>Holds each user of the Unix socket to a share of its connections, streams and calls. Root and fulcrum's own user are not counted: who has root has the machine.</summary>
 /// <param name="places">Connections that the socket has in all.</param>
 /// <param name="userOf">Whose process is at the other end.</param>
-/// <param name="time">Measures how long a request waits for room.</param>
+/// <param name="time">Measures how long a request waits for room, and a stream is kept.</param>
 internal sealed class UserGate(int places, Func<PeerProcess, uint> userOf, TimeProvider time)
 {
     /// <summary>Connections at once of one user, or half of all if that is less; a process has one, and one more where it watches very much. The next is closed at once.</summary>
@@ -25,6 +26,7 @@ internal sealed class UserGate(int places, Func<PeerProcess, uint> userOf, TimeP
     public const int MaxOperatorCalls = 32;
 
     private readonly UserShares _connections = new(Math.Min(MaxConnections, places / 2));
+    private readonly UserShares _streams = new(KeptStreams.MaxOfUser);
     private readonly UserShares _calls = new(MaxCalls);
     private readonly UserShares _operatorCalls = new(MaxOperatorCalls);
     private readonly UserShares _requestBytes = new(MeteredRequest.MaxHeldBytes);
@@ -51,7 +53,7 @@ internal sealed class UserGate(int places, Func<PeerProcess, uint> userOf, TimeP
         {
             // An eighth is left to root: one person may have many users.
             if (Interlocked.Increment(ref _connectionsOfAll) <= places - (places / 8))
-                await next(connection);
+                await ServeAsync(connection, user, next);
             else
                 connection.Abort(new ConnectionAbortedException("The users' processes have too many connections."));
         }
@@ -90,5 +92,17 @@ internal sealed class UserGate(int places, Func<PeerProcess, uint> userOf, TimeP
         {
             calls.Return(user);
         }
+    }
+
+    private async Task ServeAsync(ConnectionContext connection, uint user, ConnectionDelegate next)
+    {
+        using var streams = new KeptStreams(_streams, user);
+        await using var looks = time.CreateTimer(_ => streams.Look(), null, KeptStreams.LookPeriod, KeptStreams.LookPeriod);
+        connection.Transport = new MeteredTransport(connection, streams);
+        await next(connection);
+        // Kestrel would wait for minutes until its last words are read, with the connection's place and streams, which by then were nobody's.
+        await connection.Transport.Output.CompleteAsync();
+        await Task.Delay(ClosedConnection.EndLimit, time, connection.ConnectionClosed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        connection.Abort(new ConnectionAbortedException("The connection is over."));
     }
 }

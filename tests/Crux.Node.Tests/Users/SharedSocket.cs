@@ -21,6 +21,7 @@ internal sealed class SharedSocket : IAsyncDisposable
     private readonly TemporaryDirectory _directory = new();
     private readonly LocalHost _host;
     private volatile uint _next;
+    private int _connections;
 
     private SharedSocket(int places)
     {
@@ -35,7 +36,11 @@ internal sealed class SharedSocket : IAsyncDisposable
                 routes.MapGrpcService<StubHeartbeater>();
                 routes.MapGrpcService<StubOperator>();
             },
-            _ => _next);
+            _ =>
+            {
+                Interlocked.Increment(ref _connections);
+                return _next;
+            });
     }
 
     public string Path => _directory["reeve.sock"];
@@ -47,6 +52,9 @@ internal sealed class SharedSocket : IAsyncDisposable
 
     /// <summary>Whose the connections are that come from now on.</summary>
     public uint Next { get => _next; set => _next = value; }
+
+    /// <summary>How many have come so far.</summary>
+    public int Connections => Volatile.Read(ref _connections);
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 

@@ -1,10 +1,14 @@
 using System.Net;
 using System.Net.Sockets;
+using Crux.Listening;
 using Crux.Node.Users;
 using Crux.Protos;
 using Crux.Services;
 using Crux.System.Load;
 using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Time.Testing;
 using static Crux.Node.Tests.Users.SharedSocket;
 
 namespace Crux.Node.Tests.Users;
@@ -17,6 +21,7 @@ public sealed class SocketMemoryTests
 
     private const int LargeBytes = LocalHosting.MaxMessageBytes - FramingBytes;
     private const int Unread = 32;
+    private const int FullConnections = KeptStreams.MaxOfUser / (LocalHost.MaxStreamsPerConnection - KeptStreams.Free);
 
     /// <summary>A message of two bytes: a selector that is empty.</summary>
     private static readonly byte[] Question = [0, 0, 0, 0, 2, 0x0a, 0];
@@ -174,6 +179,91 @@ public sealed class SocketMemoryTests
         await Eventually.True(() => IsAnsweredAsync(wild), "they went with their connection");
     }
 
+    [Fact]
+    public async Task A_user_that_lets_no_small_answer_leave_loses_the_connection_that_is_beyond_its_share_of_streams()
+    {
+        await using var node = await SharedSocket.StartAsync();
+        using var wild = await node.OpenAsync(Wild);
+        var idle = new List<Stream>();
+        for (var i = 0; i < FullConnections; i++)
+            idle.Add(Assert.IsAssignableFrom<Stream>(await HoldStreamsAsync(node)));
+        node.Time.Advance(30 * KeptStreams.LookPeriod);
+
+        Assert.Null(await HoldStreamsAsync(node));
+        await FindAsync(wild);
+        node.Next = Other;
+        idle.Add(Assert.IsAssignableFrom<Stream>(await HoldStreamsAsync(node)));
+
+        node.Next = Wild;
+        await idle[0].WriteAsync(HostileFrames.Resets(LocalHost.MaxStreamsPerConnection), Cancelled);
+        await Eventually.True(
+            async () =>
+            {
+                node.Time.Advance(KeptStreams.LookPeriod);
+                await using var next = await HoldStreamsAsync(node);
+                return next is not null;
+            },
+            "those that were given up are gone");
+        idle.ForEach(stream => stream.Dispose());
+    }
+
+    [Fact]
+    public async Task A_user_that_reads_its_answers_makes_more_calls_than_it_has_streams_in_no_time()
+    {
+        await using var node = await SharedSocket.StartAsync();
+        var lines = new List<GrpcChannel>();
+        for (var i = 0; i <= FullConnections; i++)
+            lines.Add(await node.OpenAsync(Wild));
+
+        await Task.WhenAll(lines.Select(async line =>
+        {
+            for (var i = 0; i < LocalHost.MaxStreamsPerConnection; i++)
+                await FindAsync(line);
+        }));
+
+        Assert.Equal(lines.Count, node.Connections);
+        lines.ForEach(line => line.Dispose());
+    }
+
+    [Fact]
+    public async Task A_connection_that_Kestrel_is_done_with_is_closed_though_its_last_words_are_not_read()
+    {
+        var time = new FakeTimeProvider();
+        var gate = new UserGate(places: 8, _ => Wild, time);
+        await using var connection = new Unheard();
+
+        var serving = gate.LetInAsync(connection, _ => Task.CompletedTask);
+        Assert.False(connection.IsAborted);
+        time.Advance(ClosedConnection.EndLimit);
+        await serving;
+
+        Assert.True(connection.IsAborted);
+    }
+
+    /// <summary>A connection with all the calls that it may have, answered and not let out; null where the node closed it.</summary>
+    private static async Task<Stream?> HoldStreamsAsync(SharedSocket node)
+    {
+        var stream = (await node.GreetAsync(Cancelled))!;
+        var (frames, buffer, heads) = (new FrameScanner(prefaceBytes: 0), new byte[4096], 0);
+        try
+        {
+            await stream.WriteAsync(HostileFrames.Calls("/crux.v1.Reeve/Find", Question, LocalHost.MaxStreamsPerConnection, takesAnswers: false), Cancelled);
+            while (await stream.ReadAsync(buffer, Cancelled) is > 0 and var read)
+            {
+                for (ReadOnlySpan<byte> bytes = buffer.AsSpan(0, read); frames.TryNext(ref bytes, out var frame);)
+                    heads += frame.Type == FrameHead.Headers ? 1 : 0;
+                if (heads == LocalHost.MaxStreamsPerConnection)
+                    return stream;
+            }
+        }
+        catch (IOException)
+        {
+            // Closed while it still wrote.
+        }
+        await stream.DisposeAsync();
+        return null;
+    }
+
     private static AsyncUnaryCall<MeetReply> Meet(ChannelBase line, char letter, int bytes) =>
         new Reeve.ReeveClient(line).MeetAsync(new MeetRequest { Address = new string(letter, bytes) }, cancellationToken: Cancelled);
 
@@ -200,5 +290,14 @@ public sealed class SocketMemoryTests
         {
             return false;
         }
+    }
+
+    private sealed class Unheard : DefaultConnectionContext
+    {
+        public Unheard() => Transport = new Wire();
+
+        public bool IsAborted { get; private set; }
+
+        public override void Abort(ConnectionAbortedException abortReason) => IsAborted = true;
     }
 }
