@@ -22,10 +22,14 @@ internal sealed class BoundedListener(IConnectionListener inner, ConnectionPlace
         if (!placed.IsCompleted)
             reporter.Full(EndPoint, places.Count);
         await placed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (placed.IsCompletedSuccessfully)
-            return new PlacedConnection(connection, places.Free);
-        await connection.DisposeAsync();
-        return null;
+        if (!placed.IsCompletedSuccessfully)
+        {
+            await connection.DisposeAsync();
+            return null;
+        }
+        var accepted = new PlacedConnection(connection, places.Free);
+        accepted.Features.Set(accepted);
+        return accepted;
     }
 
     public async ValueTask UnbindAsync(CancellationToken cancellationToken = default)

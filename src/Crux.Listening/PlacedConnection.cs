@@ -8,6 +8,9 @@ namespace Crux.Listening;
 /// <summary>A connection that has one of the <see cref="ConnectionPlaces"/> until its socket is closed, which is later than its end is heard of.</summary>
 internal sealed class PlacedConnection(ConnectionContext inner, SemaphoreSlim free) : ConnectionContext
 {
+    /// <summary>Raised once, when its socket is closed.</summary>
+    public event Action? Closed;
+
     public override string ConnectionId { get => inner.ConnectionId; set => inner.ConnectionId = value; }
 
     public override IFeatureCollection Features => inner.Features;
@@ -34,6 +37,7 @@ internal sealed class PlacedConnection(ConnectionContext inner, SemaphoreSlim fr
         finally
         {
             free.Release();
+            Closed?.Invoke();
         }
         await base.DisposeAsync();
     }

@@ -134,7 +134,7 @@ internal sealed class PeerHost : IAsyncDisposable
         }
         finally
         {
-            _connections.Remove(node, connection);
+            SocketClose.Then(connection, () => _connections.Remove(node, connection));
         }
     };
 }

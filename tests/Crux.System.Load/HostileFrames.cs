@@ -57,6 +57,16 @@ internal sealed class HostileFrames(Func<CancellationToken, Task<Stream?>> open,
         return batch.ToArray();
     }
 
+    /// <summary>Pings, each of which is answered, and then one that is too short, which ends the connection (RFC 9113, 6.7).</summary>
+    public static byte[] PingsAndAnError(int count)
+    {
+        using var batch = new MemoryStream();
+        for (var ping = 0; ping < count; ping++)
+            Frame(batch, Ping, 0, 0, new byte[8]);
+        Frame(batch, Ping, 0, 0, []);
+        return batch.ToArray();
+    }
+
     /// <param name="frames">How many.</param>
     /// <param name="pace">How fast.</param>
     /// <param name="stopping">Ends it at once.</param>

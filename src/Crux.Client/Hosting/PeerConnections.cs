@@ -58,7 +58,7 @@ internal sealed class PeerConnections : IDisposable
         }
         finally
         {
-            Remove(connection, (caller.Node, caller.Service));
+            SocketClose.Then(connection, () => Remove(connection, (caller.Node, caller.Service)));
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
+using Crux.Listening;
 using Crux.Machines.Flock.Authority;
 using Crux.Services.Operator;
 using Microsoft.AspNetCore.Connections;
@@ -60,8 +61,7 @@ internal sealed class OperatorConnections : IConnectionListenerFactory, IConnect
         }
         finally
         {
-            lock (_gate)
-                _open.Remove(handed);
+            SocketClose.Then(connection, () => Forget(handed));
         }
     }
 
@@ -99,6 +99,12 @@ internal sealed class OperatorConnections : IConnectionListenerFactory, IConnect
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 45);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
+    }
+
+    private void Forget(HandedConnection connection)
+    {
+        lock (_gate)
+            _open.Remove(connection);
     }
 
     private void EndFormer()

@@ -11,7 +11,9 @@ using Crux.Services;
 using Crux.Services.Operator;
 using Crux.System.Load;
 using Grpc.Core;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -19,6 +21,8 @@ namespace Crux.Node.Tests.Security;
 
 public sealed class PeerTests : IAsyncDisposable
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
     private readonly LoopbackFlock _flock = new();
     private readonly List<IDisposable> _owned = [];
 
@@ -168,6 +172,41 @@ public sealed class PeerTests : IAsyncDisposable
         await Eventually.True(() => connections.Count == 0, "the connections to be let go of");
     }
 
+    /// <summary>It was forgotten, and kept its place for minutes: one member could take them all.</summary>
+    [Fact]
+    public async Task A_connection_that_is_over_and_not_read_is_its_members_until_it_is_cut_with_it()
+    {
+        var (server, caller) = (Identity("server"), Identity("caller"));
+        var view = new FixedView(server.Id, MemberOf(server, 1), MemberOf(caller, 2));
+        var connections = new PeerConnections(view);
+        var (narrowed, done) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        await using var host = await Serve(server, view, connections, map: routes => routes.MapPost("/narrow", context =>
+        {
+            // A caller would find out by trying how much the kernel takes.
+            context.Features.Get<IConnectionSocketFeature>()!.Socket.SendBufferSize = 1;
+            context.Features.Get<IConnectionCompleteFeature>()!.OnCompleted(Tell, done);
+            return Tell(narrowed);
+        }));
+        await using var stream = await Connect(_flock.AddressOf(1), caller, receiveBufferBytes: 4096);
+        await stream.WriteAsync(HostileFrames.Calls("/narrow", [], count: 1), Cancel);
+        await narrowed.Task.WaitAsync(Patience, Cancel);
+
+        // More answers than the kernel takes, and fewer than the 64 kB at which Kestrel would wait with them.
+        await stream.WriteAsync(HostileFrames.PingsAndAnError(1_400), Cancel);
+        await done.Task.WaitAsync(Patience, Cancel);
+        Assert.Equal(1, connections.Count);
+
+        view.Become(MemberOf(server, 1));
+        connections.Keep(view.Current);
+        await Eventually.True(() => connections.Count == 0, "its socket to be closed");
+
+        static Task Tell(object news)
+        {
+            ((TaskCompletionSource)news).SetResult();
+            return Task.CompletedTask;
+        }
+    }
+
     [Fact]
     public async Task An_address_that_shows_long_chains_is_turned_away_before_its_failures_are_many()
     {
@@ -252,9 +291,11 @@ public sealed class PeerTests : IAsyncDisposable
         }
     }
 
-    private static async Task<SslStream> Connect(NetAddress address, NodeIdentity caller, Func<Socket, Stream>? wire = null)
+    private static async Task<SslStream> Connect(NetAddress address, NodeIdentity caller, Func<Socket, Stream>? wire = null, int? receiveBufferBytes = null)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        if (receiveBufferBytes is { } bytes)
+            socket.ReceiveBufferSize = bytes;
         await socket.ConnectAsync(address.ToEndPoint(), Cancel);
         var stream = new SslStream(wire?.Invoke(socket) ?? new NetworkStream(socket, ownsSocket: true));
         await stream.AuthenticateAsClientAsync(PinnedCertificate.ClientOptions(caller.Certificate, _ => true), Cancel);

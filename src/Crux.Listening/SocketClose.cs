@@ -1,0 +1,21 @@
+using Microsoft.AspNetCore.Connections;
+
+namespace Crux.Listening;
+
+/// <summary>
+/// When a connection is really gone. Kestrel waits for minutes until the last words of one that it is done with are read, and so long it has its place:
+/// who is forgotten sooner can take all places, whatever his share, and is not cut when he is shut out.
+/// </summary>
+public static class SocketClose
+{
+    /// <summary>Calls <paramref name="forget"/> once the connection has given its place back; at once where it has none. For the layer that has served it, before that returns.</summary>
+    public static void Then(ConnectionContext connection, Action forget)
+    {
+        ArgumentNullException.ThrowIfNull(connection);
+        ArgumentNullException.ThrowIfNull(forget);
+        if (connection.Features.Get<PlacedConnection>() is { } placed)
+            placed.Closed += forget;
+        else
+            forget();
+    }
+}
