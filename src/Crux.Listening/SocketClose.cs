@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Connections;
 namespace Crux.Listening;
 
 /// <summary>
-/// When a connection is really gone. Kestrel waits for minutes until the last words of one that it is done with are read, and so long it has its place:
-/// who is forgotten sooner can take all places, whatever his share, and is not cut when he is shut out.
+/// When a connection is really gone. Kestrel waits until the last words of one that it is done with are read, nearly two minutes where they never are, and so long it has its place:
+/// a caller whose connections are forgotten sooner exceeds its share, and is not cut when it is shut out. To abort them early would cost a slow caller its last answer.
 /// </summary>
 public static class SocketClose
 {

@@ -172,7 +172,7 @@ public sealed class PeerTests : IAsyncDisposable
         await Eventually.True(() => connections.Count == 0, "the connections to be let go of");
     }
 
-    /// <summary>It was forgotten, and kept its place for minutes: one member could take them all.</summary>
+    /// <summary>It was forgotten, and kept its place: a member had hundreds, also after it had left.</summary>
     [Fact]
     public async Task A_connection_that_is_over_and_not_read_is_its_members_until_it_is_cut_with_it()
     {
