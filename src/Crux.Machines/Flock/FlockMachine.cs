@@ -35,6 +35,7 @@ public sealed partial class FlockMachine : IDisposable
 
     private readonly FlockState _state;
     private readonly Rumors _rumors;
+    private readonly Herald _herald;
     private readonly BlobFetch _blobs;
     private readonly BlobRoll _roll;
     private readonly Clones _clones;
@@ -108,7 +109,9 @@ public sealed partial class FlockMachine : IDisposable
         _births = new Births(_state, mail, _orders, _orderExchange, _leadership, pendingSeal);
         _beacons = new Beacons(_state, credentials, ciphers);
         _foreigners = new ForeignFlocks(_state, mail, _beacons);
-        _introductions = new Introductions(_state, mail, _census, _blobs, _leadership, callbacks, _births, _beacons);
+        _herald = new Herald(_state, mail, _census, _blobs);
+        _introductions = new Introductions(_state, mail, _census, _blobs, _herald, _leadership, callbacks, _births, _beacons);
+        _herald.Hello = _introductions.HelloStranger;
         _scanner = new Scanner(_state, _introductions, callbacks);
         _settlement = new Settlement(_state, _census, _scanner, _detector);
         _snapshots = new Snapshots(_state);
@@ -121,7 +124,7 @@ public sealed partial class FlockMachine : IDisposable
         _introductions.Clones = _clones;
         _probation = new Probation(_state, _census, _leadership, _introductions);
         (_introductions.Probation, _census.IsOut, _census.AsksFirst) = (_probation, () => _probation.IsUnderWay, _probation.AsksFirst);
-        _reception = new Reception(_state, _introductions, exchange, _exchanges, _blobs, new BlobAnswers(_state, mail), _census, _leadership, detection, _settlement, _goodbye, _orderExchange, _births, _foreigners, _attributes, _keys, _clones, _election);
+        _reception = new Reception(_state, _introductions, exchange, _exchanges, _blobs, new BlobAnswers(_state, mail), _herald, _census, _leadership, detection, _settlement, _goodbye, _orderExchange, _births, _foreigners, _attributes, _keys, _clones, _election);
         // By the order in which the parts are made here: each extent takes in those that follow its first (ADR 0044).
         Footprint = new Footprint(
             _state, observers, _election.Fenced, _keys,
@@ -133,7 +136,7 @@ public sealed partial class FlockMachine : IDisposable
             ofEveryStep:
             [
                 new(observers, 10), new(_leadership, 18), new(_keys, 20), new(_state.Admission, 4), new(alarms, 4), new(_roll, 3), new(detection, 32), new(callbacks, 4), new(pendingSeal, 5),
-                new(_election.Roll, 12), new(_refounding, 2), new(_births, 3), new(_foreigners, 3), new(_scanner, 9), new(_snapshots, 2), new(_probation, 3),
+                new(_election.Roll, 12), new(_refounding, 2), new(_births, 3), new(_foreigners, 3), new(_herald, 2), new(_scanner, 9), new(_snapshots, 2), new(_probation, 3),
             ]);
         _ranAt = now;
         NextDeadline = now;
@@ -337,13 +340,15 @@ public sealed partial class FlockMachine : IDisposable
         _detector.Tick();
         _jury.Tick();
         _verdicts.Tick();
-        _scanner.Tick(_census.FoundAt);
+        _scanner.Tick(_census.FoundAt, _census.AnnouncedAt);
         _settlement.Tick();
         _leadership.Tick();
         _refounding.Tick();
         _election.Tick();
         _roll.Tick();
         _blobs.Tick();
+        // Before the rumour of the same newcomer, which then is no news and goes no further.
+        _herald.Tick();
         _rumors.Tick();
         _exchanges.Tick();
         _orderExchange.Tick();
@@ -380,7 +385,7 @@ public sealed partial class FlockMachine : IDisposable
         due = Instant.Min(due, Instant.Min(Instant.Min(_blobs.Due, _roll.Due), Instant.Min(_rumors.Due, _exchanges.Due)));
         due = Instant.Min(due, Instant.Min(_orderExchange.Due, Instant.Min(_births.Due, _foreigners.Due)));
         due = Instant.Min(due, Instant.Min(_clones.Due, Instant.Min(_keys.Due, _verdicts.Due)));
-        return Instant.Min(due, Instant.Min(_probation.Due, _snapshots.Due));
+        return Instant.Min(due, Instant.Min(_herald.Due, Instant.Min(_probation.Due, _snapshots.Due)));
     }
 
     private void TellOfRejection(NetAddress from, RejectReason reason)

@@ -154,6 +154,9 @@ internal sealed class FlockState
     /// <summary>The members of the largest view that somebody said was settled; 0 where nobody has.</summary>
     public uint SettledMembers { get; set; }
 
+    /// <summary>The most members that anybody told of since a settled member last did: a newcomer's own view does not tell how large the flock is.</summary>
+    public uint ToldMembers { get; private set; }
+
     /// <summary>Whether the view stands still, and only others that hold the very same have yet to be heard.</summary>
     public bool SeeksAgreement { get; set; }
 
@@ -170,6 +173,9 @@ internal sealed class FlockState
     public bool IsForeign(ulong sealTag) => sealTag != 0 && Uuid != 0 && sealTag != SealTag;
 
     public ViewSummary Summarise() => new(View.Hash, Claim?.Digest ?? 0, (uint)View.LiveCount, IsSettled);
+
+    /// <summary>Takes what another's view comes to for <see cref="ToldMembers"/>.</summary>
+    public void NoteSize(ViewSummary theirs) => ToldMembers = theirs.IsSettled ? theirs.Count : Math.Max(ToldMembers, theirs.Count);
 
     /// <summary>This node has to know a member's key now: it leads, votes, or accuses.</summary>
     public void WantBlob(Slot slot)

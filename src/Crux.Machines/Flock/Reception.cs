@@ -12,7 +12,7 @@ namespace Crux.Machines.Flock;
 
 /// <summary>Opens datagrams, decides who may say what, and hands each message to the part that understands it.</summary>
 internal sealed class Reception(
-    FlockState state, Introductions introductions, ViewExchange exchange, ExchangeClock clock, BlobFetch blobs, BlobAnswers blobAnswers, Census census, Leadership leadership,
+    FlockState state, Introductions introductions, ViewExchange exchange, ExchangeClock clock, BlobFetch blobs, BlobAnswers blobAnswers, Herald herald, Census census, Leadership leadership,
     DetectionParts detection, Settlement settlement, Goodbye goodbye, OrderExchange orders, Births births, ForeignFlocks foreigners, AttributeExchange attributes, KeyDesk keys, Clones clones, ElectionDesk election)
 {
     private readonly List<LeaderClaim> _claims = [];
@@ -48,7 +48,8 @@ internal sealed class Reception(
         reason = RejectReason.Malformed;
         WasHello = kind == MessageKind.Hello;
         IsPlain = kind is MessageKind.Hello or MessageKind.Beat or MessageKind.Agree or MessageKind.Sync or MessageKind.Maps or MessageKind.Blocks
-            or MessageKind.Want or MessageKind.Gossip or MessageKind.WantBlobs or MessageKind.WantManyBlobs or MessageKind.Blobs;
+            or MessageKind.Want or MessageKind.Gossip or MessageKind.WantBlobs or MessageKind.WantManyBlobs or MessageKind.Blobs
+            or MessageKind.Arrival or MessageKind.ArrivalHeard;
         if (!header.IsBound)
         {
             return kind switch
@@ -132,6 +133,10 @@ internal sealed class Reception(
                 return blobAnswers.OnWantMany(sender, ref reader);
             case MessageKind.Blobs:
                 return blobs.OnBlobs(ref reader);
+            case MessageKind.Arrival:
+                return herald.OnArrival(sender, ref reader);
+            case MessageKind.ArrivalHeard:
+                return herald.OnHeard(sender, ref reader);
             default:
                 return null;
         }
@@ -191,6 +196,7 @@ internal sealed class Reception(
     private void Compare(MemberRecord sender, ViewSummary theirs)
     {
         var mine = state.Summarise();
+        state.NoteSize(theirs);
         if (theirs.IsSettled)
             state.SettledMembers = Math.Max(state.SettledMembers, theirs.Count);
         if (theirs.Hash == mine.Hash)
@@ -226,6 +232,7 @@ internal sealed class Reception(
         var theirs = ViewSummary.Read(ref reader);
         if (reader.Failed)
             return false;
+        state.NoteSize(theirs);
         clock.Note(theirs);
         ShowClaim(sender, theirs);
         if (theirs.Hash == state.View.Hash)

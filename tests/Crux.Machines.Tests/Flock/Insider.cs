@@ -48,6 +48,16 @@ internal sealed class Insider : IDisposable
         Send(_gate, Body.Address, to, message.Written);
     }
 
+    /// <summary>Says that it has let a newcomer in.</summary>
+    public void Announce(TestNode to, MemberRecord newcomer, ReadOnlySpan<byte> blob)
+    {
+        var message = new WireWriter(new byte[FrameHeader.MaxPayloadBytes]);
+        message.Byte((byte)MessageKind.Arrival);
+        RecordCodec.WriteLone(ref message, newcomer);
+        message.Bytes(blob);
+        Send(_gate, Body.Address, to, message.Written);
+    }
+
     /// <summary>Says that observers, itself perhaps among them, alarm on a member.</summary>
     public void Accuse(TestNode to, MemberRecord subject, params Alarm[] alarms)
     {

@@ -7,7 +7,7 @@ namespace Crux.Machines.Tests.Flock;
 /// <summary>What a member sends may be nonsense too: authentic, and still never thrown at.</summary>
 public sealed class InsiderNonsense
 {
-    private const int Count = 200_000;
+    private const int Count = 500_000;
 
     [Fact]
     public void Authentic_nonsense_of_every_kind_is_never_thrown_at()
@@ -29,6 +29,8 @@ public sealed class InsiderNonsense
         var outbox = new FlockOutbox();
         var payload = new byte[FrameHeader.MaxPayloadBytes];
         var rejected = victim.Machine.Counters.RejectedTotal;
+        // One that does not exist among them.
+        var kinds = (int)Enum.GetValues<MessageKind>().Max() + 2;
         for (var i = 0; i < Count; i++)
         {
             var length = 1 + random.Next(random.Next(4) == 0 ? payload.Length : 80);
@@ -36,7 +38,7 @@ public sealed class InsiderNonsense
             // Small numbers make counts and families that look right.
             for (var j = 0; j < length && random.Next(3) > 0; j++)
                 payload[j] = (byte)random.Next(6);
-            payload[0] = (byte)random.Next(17);
+            payload[0] = (byte)random.Next(kinds);
             var size = gate.Seal(default, victim.Address, random.Next(4) == 0 ? null : victimGate.Salt, payload.AsSpan(0, length), frame);
             victim.Machine.Receive(flock.Now + (TimeSpan.FromTicks(100) * i), insider.Address, frame.AsSpan(0, size), outbox);
             outbox.Clear();

@@ -113,4 +113,10 @@ internal enum MessageKind : byte
 
     /// <summary>Two blobs of one node id that live at the same time.</summary>
     Clone = 43,
+
+    /// <summary>Record and blob of a newcomer, from the member that let it in.</summary>
+    Arrival = 44,
+
+    /// <summary>The answer to that.</summary>
+    ArrivalHeard = 45,
 }

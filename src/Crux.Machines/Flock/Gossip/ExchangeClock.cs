@@ -96,7 +96,7 @@ internal sealed class ExchangeClock(FlockState state, Census census, Rumors rumo
     // Who was first to hear of an end has fewer members than the others too, and lacks nothing.
     private bool IsLacking => state.View.LiveCount > Rumors.LargeFlock && _most > state.View.LiveCount + state.View.TombstoneCount;
 
-    private bool IsStirred => state.View.ReachableCount > 1 && (state.SeeksAgreement || state.Now - Instant.Max(census.ChangedAt, _differedAt) < Calm);
+    private bool IsStirred => state.View.ReachableCount > 1 && (state.SeeksAgreement || state.Now - Instant.Max(census.StirredAt, _differedAt) < Calm);
 
     /// <summary>How many periods lie between two requests in a view of so many live members.</summary>
     public static int PeriodsFor(int members) => members switch

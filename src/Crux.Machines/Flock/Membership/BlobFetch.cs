@@ -36,12 +36,20 @@ internal sealed class BlobFetch(FlockState state, Mail mail, CloneWatch clones)
     /// <summary>In a view of up to this many, everybody's blob is fetched at once; while it grows fast, nobody's: it may soon be a large one.</summary>
     public const int EagerMembers = 256;
 
+    /// <summary>In a small flock that is in service nearly everybody has every blob: so many members by chance are asked for all that a round asks for.</summary>
+    public const int Holders = 2;
+
+    /// <summary>How long a newcomer to a small flock waits for the key, without which it would ask every member in vain.</summary>
+    public static readonly TimeSpan KeyPatience = TimeSpan.FromMilliseconds(500);
+
     private const int MaxDoublings = 8;
 
     private readonly SortedDictionary<NetAddress, List<NetAddress>> _asked = [];
+    private readonly List<NetAddress> _planned = [];
     private ulong _walkedAt = ulong.MaxValue;
     private Instant _nextRound = state.Now;
     private bool _wasBehind;
+    private Instant? _awaitsKeyUntil;
 
     /// <summary>Bytes of blobs that came so far, wanted or not.</summary>
     public long TakenBytes { get; private set; }
@@ -56,10 +64,20 @@ internal sealed class BlobFetch(FlockState state, Mail mail, CloneWatch clones)
         }
     }
 
+    /// <summary>Whether the flock has keys, which one that forms has not, and is so small that everybody wants everybody's blob at once.</summary>
+    public bool IsSmallAndInService => IsSmall && state.Gate.Ring.Active is not null;
+
+    private Instant NextRound => _awaitsKeyUntil is { } until && IsSmall && state.Gate.Ring.Active is null ? Instant.Max(PacedRound, until) : PacedRound;
+
     // The answers to the last round may still wait in the socket. By the pace of now: it may have come back since.
-    private Instant NextRound => _wasBehind ? _nextRound + state.Pace.Stretched(Period) : _nextRound;
+    private Instant PacedRound => _wasBehind ? _nextRound + state.Pace.Stretched(Period) : _nextRound;
 
     private bool IsEager => state.View.LiveCount <= Math.Min(EagerMembers, state.Options.AcquaintedMembers);
+
+    private bool IsSmall => IsEager && state.ToldMembers <= EagerMembers;
+
+    /// <summary>The flock that welcomes this node has an elected leader, and so most likely keys. It waits once in a boot.</summary>
+    public void AwaitKey() => _awaitsKeyUntil ??= state.Now + KeyPatience;
 
     /// <summary>Takes a blob if it belongs to a member that has none, and is signed right.</summary>
     public bool Learn(ReadOnlySpan<byte> raw)
@@ -119,11 +137,14 @@ internal sealed class BlobFetch(FlockState state, Mail mail, CloneWatch clones)
         if (state.Now < Due)
             return;
         (_nextRound, _wasBehind) = (state.Now + Period, state.Pace.IsBehind);
-        // Who comes to a settled flock has its whole view at once, and it grows no further.
-        if (IsEager && (!state.View.IsGrowingFast || (state.SettledMembers > 0 && state.View.LiveCount >= state.SettledMembers)))
+        // Who comes to a settled flock, or to one in service, has its whole view at once, and it grows no further.
+        if (IsEager && (!state.View.IsGrowingFast || IsSmallAndInService || (state.SettledMembers > 0 && state.View.LiveCount >= state.SettledMembers)))
             WantAll();
         _asked.Clear();
+        _planned.Clear();
         Plan();
+        if (IsSmallAndInService)
+            PlanWithAnybody();
         foreach (var (holder, wanted) in _asked)
             Ask(holder, wanted);
     }
@@ -191,12 +212,33 @@ internal sealed class BlobFetch(FlockState state, Mail mail, CloneWatch clones)
             1 => slot.Address,
             _ => state.View.AnyReachable(state.Random).Address,
         };
-        if (holder == state.Self.Address || !state.View.IsLive(holder))
+        var isNobody = holder == state.Self.Address || !state.View.IsLive(holder);
+        if (isNobody)
             holder = slot.Address;
+        var isFirst = slot.BlobTries == 0;
         slot.BlobDue = state.Now + state.Pace.AtLeastTwoTurns(RetryAfter(slot.BlobTries++));
+        if (IsSmallAndInService)
+        {
+            _planned.Add(slot.Address);
+            // A newcomer lacks all, and would wake every member for its own.
+            if (isFirst && isNobody)
+                return;
+        }
         if (!_asked.TryGetValue(holder, out var list))
             _asked[holder] = list = [];
         list.Add(slot.Address);
+    }
+
+    private void PlanWithAnybody()
+    {
+        for (var holders = 0; _planned.Count > 0 && holders < Math.Min(Holders, state.View.ReachableCount - 1);)
+        {
+            var holder = state.View.AnyReachable(state.Random).Address;
+            if (holder == state.Self.Address || _asked.GetValueOrDefault(holder) == _planned)
+                continue;
+            _asked[holder] = _planned;
+            holders++;
+        }
     }
 
     private TimeSpan RetryAfter(int tries) =>

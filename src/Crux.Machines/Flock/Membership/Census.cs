@@ -69,8 +69,14 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
     /// <summary>When the view last changed.</summary>
     public Instant ChangedAt { get; private set; } = state.Now;
 
-    /// <summary>When a node that was not in the view last came in.</summary>
+    /// <summary>The same, but for newcomers that were announced: others' views may differ from then on.</summary>
+    public Instant StirredAt { get; private set; } = state.Now;
+
+    /// <summary>When a node that was not in the view last came in, other than by an announcement.</summary>
     public Instant FoundAt { get; private set; } = state.Now;
+
+    /// <summary>When one last came in by an announcement.</summary>
+    public Instant AnnouncedAt { get; private set; } = state.Now;
 
     public Instant Due
     {
@@ -129,7 +135,7 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
         if (arrivals.Count == 0)
             return;
         state.View.Announce(arrivals.From(0));
-        (ChangedAt, FoundAt, arrivals.Count) = (state.Now, state.Now, 0);
+        (ChangedAt, StirredAt, FoundAt, arrivals.Count) = (state.Now, state.Now, state.Now, 0);
     }
 
     private void Learn(in RecordSection section, ReadOnlySpan<byte> message, NetAddress informant, int hops)
@@ -200,6 +206,15 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
         Apply(record, informant, hops);
     }
 
+    /// <summary>Takes the record of a newcomer of whom a <see cref="Herald"/> tells every member: there is nothing to pass on, or to compare.</summary>
+    public void LearnAnnounced(MemberRecord record, NetAddress herald)
+    {
+        var before = (StirredAt, FoundAt);
+        Learn(record, herald, hops: 0);
+        if (FoundAt != before.FoundAt)
+            (StirredAt, FoundAt, AnnouncedAt) = (before.StirredAt, before.FoundAt, state.Now);
+    }
+
     /// <summary>Takes the record that a stranger with the flock's key says of itself: as good as any member's word.</summary>
     public void Greet(MemberRecord record) => Learn(record, record.Address, rumors.HopsFromHere);
 
@@ -225,7 +240,7 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
         if (wasLive)
             _spotChecks.Note(before.Status, record.Status);
         if (wasLive || record.IsLive)
-            ChangedAt = state.Now;
+            ChangedAt = StirredAt = state.Now;
         if (!wasLive && record.IsLive)
             FoundAt = state.Now;
         rumors.Tell(record.Address, hops);

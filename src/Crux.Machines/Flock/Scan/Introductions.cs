@@ -11,7 +11,7 @@ namespace Crux.Machines.Flock.Scan;
 /// How two nodes come to know each other: hello, challenge, join, welcome. Until a cookie has been echoed, neither side keeps
 /// anything of the other.
 /// </summary>
-internal sealed class Introductions(FlockState state, Mail mail, Census census, BlobFetch blobs, Leadership leadership, Callbacks callbacks, Births births, Beacons beacons)
+internal sealed class Introductions(FlockState state, Mail mail, Census census, BlobFetch blobs, Herald herald, Leadership leadership, Callbacks callbacks, Births births, Beacons beacons)
 {
     /// <summary>Challenges sent at once, and a second. One costs some 5 us and is no longer than the hello it answers.</summary>
     public const int ChallengeBurst = 1_024;
@@ -192,6 +192,8 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
             return false;
         // A newcomer passes on nothing of what it learns here: to everyone else it is old.
         census.Learn(sections, from, isSpread: false);
+        if (_claims.Exists(claim => claim.IsFenced))
+            blobs.AwaitKey();
         foreach (var claim in _claims)
             leadership.Learn(claim, from);
         return true;
@@ -262,6 +264,8 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
         HasRefused = Keys?.Admits(proven!) == false;
         if (HasRefused || Clones?.Refuses(proven!) == true)
             return false;
+        state.NoteSize(summary);
+        var isNew = !state.View.TryGet(from, out var before) || !before.IsSameBoot(record);
         census.Introduce(record, from);
         if (state.View.FindLive(from) is not { } slot || !slot.Record.IsSameBoot(record))
             return true;
@@ -270,6 +274,9 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
             state.BlobsLearnt++;
         state.View.Identify(proven!);
         blobs.Met(proven!);
+        // Who knows many is of a group that meets this one, and not alone.
+        if (isNew && summary.Count <= MaxLonely && summary.Count < state.View.LiveCount)
+            herald.Announce(slot.Record, proven!);
         return true;
     }
 

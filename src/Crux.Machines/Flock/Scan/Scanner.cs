@@ -41,6 +41,9 @@ internal sealed class Scanner
     /// <summary>A probe counts once its answer has had so long to come.</summary>
     public static readonly TimeSpan AnswerTime = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>Where a newcomer's first burst of probes comes upon so many members, it finds the flock without being looked for: it misses all once in 160,000 times.</summary>
+    public const int SureHits = 12;
+
     private const int Samples = 8;
 
     private readonly FlockState _state;
@@ -56,6 +59,7 @@ internal sealed class Scanner
     private ulong _answered;
     private ulong _passedAtDiscovery;
     private Instant _foundAt;
+    private Instant _announcedAt;
     private Instant _healDue;
     private Instant _stepDue;
     private ulong _rankVersion = ulong.MaxValue;
@@ -71,7 +75,7 @@ internal sealed class Scanner
         _sweep = new AddressSweep(state.Options.Ranges, state.Options.Contacts.Select(contact => contact.Port == 0 ? contact.WithPort(port) : contact), port, state.Random.NextUInt64());
         _fast = new TokenBucket(state.Options.ScanBurst, state.Options.ScanRate);
         _slow = new TokenBucket(1, state.Options.SlowScanRate);
-        _foundAt = state.Now;
+        _foundAt = _announcedAt = state.Now;
         _stepDue = state.Now;
         _healDue = state.Now + state.Random.Next(HealPeriod);
     }
@@ -92,9 +96,15 @@ internal sealed class Scanner
 
     private bool HasBackedOff => (double)(_sweep.Passed - _passedAtDiscovery) / _sweep.Count >= _state.Options.SweepsBeforeBackOff;
 
-    /// <param name="foundAt">When a node last came into the view.</param>
-    public void Tick(Instant foundAt)
+    private bool IsEasilyFound => (double)_state.View.ReachableCount * _state.Options.ScanBurst >= (double)SureHits * _sweep.Count;
+
+    /// <param name="foundAt">When a node last came into the view, unannounced.</param>
+    /// <param name="announcedAt">When one was last announced.</param>
+    public void Tick(Instant foundAt, Instant announcedAt)
     {
+        if (announcedAt != _announcedAt && !IsEasilyFound)
+            _passedAtDiscovery = _sweep.Passed;
+        _announcedAt = announcedAt;
         if (foundAt != _foundAt)
             (_foundAt, _passedAtDiscovery) = (foundAt, _sweep.Passed);
         if (_state.Now >= _healDue)

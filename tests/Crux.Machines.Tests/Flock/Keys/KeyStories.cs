@@ -216,7 +216,8 @@ public sealed class KeyStories
         Assert.All(flock.Living, node => Assert.Equal(10, node.Alive));
         Array.ForEach(islands[1], node => node.Machine.State.Fence = islands[0][1].Machine.State.Fence);
         var first = flock.Nodes[0].Machine.State.Gate.Ring.Active!.Id;
-        Assert.True(RunUntil(flock, () => flock.Living.All(node => node.Machine.State.Gate.Ring.Active!.Id == first)), Describe(flock));
+        // The other's notice came before they followed its leader: it may take a comparison at rest, and one of those may be lost.
+        Assert.True(flock.RunUntil(() => flock.Living.All(node => node.Machine.State.Gate.Ring.Active!.Id == first), 3 * KeyNews.QuietPeriod), Describe(flock));
         flock.Run(TimeSpan.FromSeconds(90));
         Assert.All(flock.Living, node => Assert.Equal((10, 1), (node.Alive, node.Machine.State.Gate.Ring.Count)));
         Assert.All(flock.Living, node => Assert.DoesNotContain(node.Events, entry => entry.News is Crux.Machines.Flock.Events.MemberLeft));
