@@ -33,7 +33,11 @@ internal sealed class Reception(
         if (state.Pace.IsBehind && !(isOpen && payload is [(byte)MessageKind.Beat, ..]))
             detection.Pulse.Answer();
         if (!isOpen)
+        {
+            if (reason == RejectReason.UnknownKey)
+                introductions.HelloUnread(from);
             return false;
+        }
         var reader = new WireReader(payload);
         var kind = (MessageKind)reader.Byte();
         reason = RejectReason.WrongTier;
@@ -73,6 +77,9 @@ internal sealed class Reception(
                     Compare(welcoming, summary);
                 return Heard(from, header.Salt);
             case >= MessageKind.KeyState and <= MessageKind.KeyHeard:
+                // Its welcome was lost: it holds this node for a member, gets no key as a stranger, and would take it for dead.
+                if (kind == MessageKind.KeyState && KeyNews.TellsOfNoNotice(reader) && !(state.View.TryGetLive(from, out var held) && held.Salt == header.Salt))
+                    introductions.HelloStranger(from);
                 return keys.Take(from, header, kind, ref reader);
         }
         // Who is the copy of a member is told so before it is one.

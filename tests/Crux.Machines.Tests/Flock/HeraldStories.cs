@@ -16,10 +16,10 @@ public sealed class HeraldStories
     [Fact]
     public void All_know_a_newcomer_by_name_at_once_and_hardly_anybody_passes_it_on_compares_asks_or_looks_for_more()
     {
-        var flock = InService(Members, 1);
+        var flock = SealedFlock.InService(Members, 1);
         var sent = new List<MessageKind>();
         var late = flock.Start(Late);
-        flock.Sniffer = (from, _, bytes) => sent.AddRange(from == late ? [] : [KindOf(bytes)]);
+        flock.Sniffer = (from, _, bytes) => sent.AddRange(from == late ? [] : [PlainFrame.KindOf(bytes)]);
         Assert.True(flock.RunUntil(() => KnowEachOther(flock), TimeSpan.FromMilliseconds(100)));
         flock.Run(TimeSpan.FromMilliseconds(350));
         Assert.InRange(sent.Count(kind => kind == MessageKind.Gossip), 0, 3 * Members);
@@ -32,9 +32,9 @@ public sealed class HeraldStories
     [Fact]
     public void A_newcomer_waits_for_the_key_and_then_asks_two_members_for_the_blobs_of_all()
     {
-        var flock = InService(Members, 2);
+        var flock = SealedFlock.InService(Members, 2);
         var late = flock.Start(Late);
-        flock.Filter = (_, _, bytes) => KindOf(bytes) != MessageKind.KeyGrant;
+        flock.Filter = (_, _, bytes) => PlainFrame.KindOf(bytes) != MessageKind.KeyGrant;
         flock.Run(BlobFetch.KeyPatience / 2);
         Assert.Equal(Members + 1, late.Machine.State.View.LiveCount);
         Assert.Equal(0, Count(late, MessageKind.WantBlobs));
@@ -48,20 +48,20 @@ public sealed class HeraldStories
     [Fact]
     public void It_does_not_wait_for_ever()
     {
-        var flock = InService(5, 3);
+        var flock = SealedFlock.InService(5, 3);
         var late = flock.Start(Late);
-        flock.Filter = (_, _, bytes) => KindOf(bytes) != MessageKind.KeyGrant;
+        flock.Filter = (_, _, bytes) => PlainFrame.KindOf(bytes) != MessageKind.KeyGrant;
         Assert.True(flock.RunUntil(() => Count(late, MessageKind.WantBlobs) > 0, 2 * BlobFetch.KeyPatience));
     }
 
     [Fact]
     public void Who_has_not_answered_is_told_again_and_who_has_is_not()
     {
-        var flock = InService(Members, 4);
+        var flock = SealedFlock.InService(Members, 4);
         var unlucky = flock.Nodes[7];
         var told = new Dictionary<(NetAddress From, NetAddress To), int>();
         // Nothing else may tell it.
-        flock.Filter = (from, to, bytes) => KindOf(bytes) == MessageKind.Arrival
+        flock.Filter = (from, to, bytes) => PlainFrame.KindOf(bytes) == MessageKind.Arrival
             ? (told[(from.Address, to)] = told.GetValueOrDefault((from.Address, to)) + 1) > 3 || to != unlucky.Address
             : to != unlucky.Address;
         var late = flock.Start(Late);
@@ -73,8 +73,8 @@ public sealed class HeraldStories
     [Fact]
     public void Where_no_announcement_arrives_the_herald_gives_up_and_the_rumour_does_its_work()
     {
-        var flock = InService(Members, 5);
-        flock.Filter = (_, _, bytes) => KindOf(bytes) != MessageKind.Arrival;
+        var flock = SealedFlock.InService(Members, 5);
+        flock.Filter = (_, _, bytes) => PlainFrame.KindOf(bytes) != MessageKind.Arrival;
         flock.Start(Late);
         Assert.True(flock.RunUntil(() => KnowEachOther(flock), Second));
         flock.Run(5 * Second);
@@ -88,7 +88,7 @@ public sealed class HeraldStories
     [InlineData(3)]
     public void A_member_that_hears_neither_herald_nor_rumour_finds_that_its_view_differs(ulong seed)
     {
-        var flock = InService(Members, seed);
+        var flock = SealedFlock.InService(Members, seed);
         var missed = flock.Nodes[7];
         var late = flock.Start(Late);
         flock.Filter = (_, to, _) => to != missed.Address;
@@ -99,22 +99,28 @@ public sealed class HeraldStories
     }
 
     /// <summary>Those who heard its last boot a moment ago don't take a third's word at once, and it no longer speaks to each for its blob.</summary>
-    [Fact]
-    public void A_member_that_is_started_again_at_once_is_soon_known_anew_to_all()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_member_that_is_started_again_after_a_second_is_soon_known_anew_to_all(ulong seed)
     {
-        var flock = InService(Members, 10);
-        var again = SealedFlock.StartAgain(flock, SealedFlock.MemberOf(flock));
+        var flock = SealedFlock.InService(Members, seed);
+        var member = SealedFlock.MemberOf(flock);
+        member.IsDead = true;
+        flock.Run(Second);
+        var again = SealedFlock.StartAgain(flock, member);
         Assert.True(flock.RunUntil(() => flock.Living.All(node => node.Machine.State.View.BlobOf(again.Address)?.Salt == again.Machine.Life.Salt), Census.Grace / 4));
     }
 
     [Fact]
     public void Of_a_rack_that_comes_at_once_only_the_first_few_are_announced_and_each_once()
     {
-        var flock = InService(10, 6, new FlockOptions { Contacts = [TestFlock.AddressOf(1)] });
+        var flock = SealedFlock.InService(10, 6, new FlockOptions { Contacts = [TestFlock.AddressOf(1)] });
         var announced = new List<string>();
         flock.Sniffer = (from, to, bytes) =>
         {
-            if (from == flock.Nodes[0] && to == flock.Nodes[1].Address && KindOf(bytes) == MessageKind.Arrival)
+            if (from == flock.Nodes[0] && to == flock.Nodes[1].Address && PlainFrame.KindOf(bytes) == MessageKind.Arrival)
                 announced.Add(Convert.ToHexString(bytes.AsSpan(FrameHeader.SizeBytes, RecordCodec.MaxLoneRecordBytes)));
         };
         flock.Start(Enumerable.Range(100, 50));
@@ -126,7 +132,7 @@ public sealed class HeraldStories
     [Fact]
     public void A_flock_that_forms_announces_nobody_nor_does_one_whose_members_do_not_all_know_each_other()
     {
-        var flock = InService(12, 7, new FlockOptions { Ranges = [TestFlock.Range], AcquaintedMembers = 10 });
+        var flock = SealedFlock.InService(12, 7, new FlockOptions { Ranges = [TestFlock.Range], AcquaintedMembers = 10 });
         var late = flock.Start(Late);
         Assert.True(flock.RunUntil(() => flock.Nodes.TrueForAll(node => node.Machine.Holds(late.Address)), Second));
         Assert.Equal(0, flock.Nodes.Sum(node => Count(node, MessageKind.Arrival)));
@@ -136,7 +142,7 @@ public sealed class HeraldStories
     [Fact]
     public void In_a_wide_range_an_announcement_has_everybody_look_for_more()
     {
-        var flock = InService(5, 8);
+        var flock = SealedFlock.InService(5, 8);
         var before = flock.Nodes.ToDictionary(node => node, node => node.Machine.Counters.Probed);
         flock.Start(Late);
         flock.Run(Second);
@@ -146,7 +152,7 @@ public sealed class HeraldStories
     [Fact]
     public void An_insider_can_announce_neither_a_blob_that_is_not_signed_right_nor_an_end()
     {
-        var flock = InService(5, 9);
+        var flock = SealedFlock.InService(5, 9);
         var (victim, other) = (flock.Nodes[1], flock.Nodes[2]);
         var late = flock.Start(Late);
         late.IsDead = true;
@@ -165,19 +171,7 @@ public sealed class HeraldStories
         Assert.Contains(victim.View.Members, member => member.Id == late.Id);
     }
 
-    private static TestFlock InService(int count, ulong seed, FlockOptions? options = null)
-    {
-        var flock = new TestFlock(seed) { Options = options ?? new() { Ranges = [TestFlock.Range] } };
-        flock.Start(Enumerable.Range(1, count));
-        Assert.True(flock.RunUntil(() => flock.IsAtOneInNumber() && SealedFlock.HaveKeys(flock, 1), SealedFlock.Patience), SealedFlock.Describe(flock));
-        flock.Run(25 * Second);
-        return flock;
-    }
-
     private static bool KnowEachOther(TestFlock flock) => flock.Living.All(node => node.View.Members.Length == flock.Living.Count());
-
-    // The stand-in for the cipher hides nothing.
-    private static MessageKind KindOf(byte[] frame) => (MessageKind)frame[FrameHeader.SizeBytes];
 
     private static long Count(TestNode node, MessageKind kind) => node.Machine.Counters.DatagramsOf((int)kind);
 }

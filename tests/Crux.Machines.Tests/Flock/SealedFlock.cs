@@ -1,3 +1,4 @@
+using Crux.Machines.Flock;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Keys;
 
@@ -15,6 +16,16 @@ internal static class SealedFlock
         flock.Start(Enumerable.Range(1, count));
         Assert.True(flock.RunUntil(() => flock.IsAtOne() && HaveKeys(flock, 1), Patience), Describe(flock));
         Seal(flock, [.. flock.Nodes]);
+        return flock;
+    }
+
+    /// <summary>One that is not sealed yet, and has had its keys for so long that members take nothing without them.</summary>
+    public static TestFlock InService(int count, ulong seed, FlockOptions? options = null)
+    {
+        var flock = new TestFlock(seed) { Options = options ?? new() { Ranges = [TestFlock.Range] } };
+        flock.Start(Enumerable.Range(1, count));
+        Assert.True(flock.RunUntil(() => flock.IsAtOneInNumber() && HaveKeys(flock, 1), Patience), Describe(flock));
+        flock.Run(Epochs.Grace + TimeSpan.FromSeconds(5));
         return flock;
     }
 

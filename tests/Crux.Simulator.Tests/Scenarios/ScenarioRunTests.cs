@@ -15,6 +15,7 @@ public sealed class ScenarioRunTests
     [InlineData("partition-heal", 40)]
     [InlineData("staged-racks", 80)]
     [InlineData("late-switch", 60)]
+    [InlineData("latecomer", 60)]
     [InlineData("half-crash", 40)]
     [InlineData("leader-pause", 60)]
     [InlineData("clone", 50)]
@@ -121,6 +122,18 @@ public sealed class ScenarioRunTests
         var result = new ScenarioRun(ScenarioLibrary.Read("slow-starts"), seed).Run(TestContext.Current.CancellationToken);
         AssertHeld(result);
     }
+
+    /// <summary>
+    /// A welcome was lost, and with it the way to the key: in seeds 1 and 8 the flock held a newcomer that knew none of it, in 2 and 15 a newcomer
+    /// a member that did not know it. Each evicted the other.
+    /// </summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(8)]
+    [InlineData(15)]
+    public void Nobody_is_evicted_for_a_handshake_that_ended_halfway(ulong seed) =>
+        AssertHeld(new ScenarioRun(ScenarioLibrary.Read("latecomers-far-apart"), seed).Run(TestContext.Current.CancellationToken));
 
     /// <summary>
     /// While ten deaf nodes go one after another some members cut 0.9 s later than others. A deaf one that had found itself evicted took a

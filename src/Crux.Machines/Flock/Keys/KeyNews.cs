@@ -111,6 +111,9 @@ internal sealed class KeyNews(FlockState state, Mail mail)
         mail.Send(to, salt, message);
     }
 
+    /// <summary>Whether what <see cref="SendState"/> wrote is of a node that knows nothing of keys.</summary>
+    public static bool TellsOfNoNotice(WireReader state) => state.Id128() == 0 && !state.Failed;
+
     /// <summary>Somebody says by which notice it goes: the one that knows less is told.</summary>
     public bool OnState(KeyNotice? mine, NetAddress from, ulong salt, ref WireReader reader)
     {

@@ -43,6 +43,12 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
     /// <inheritdoc cref="StrangerBurst"/>
     public const double StrangersPerSecond = 32;
 
+    /// <summary>Hellos because of frames that can't be read, at once and a second. Anybody can send such.</summary>
+    public const int UnreadBurst = 8;
+
+    /// <inheritdoc cref="UnreadBurst"/>
+    public const double UnreadPerSecond = 8;
+
     // With its beacon, which is never shorter, a hello is as long as the longest challenge: who forges a sender's address gains nothing by it.
     private const int HelloPayloadBytes = 1 + (2 * CookieJar.CookieBytes) + 16 + RecordCodec.MaxRecordBytes + 2 + RecordCodec.MaxRecordBytes - Beacons.MinBytes;
 
@@ -50,6 +56,8 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
     private readonly TokenBucket _welcomes = new(WelcomeBurst, WelcomesPerSecond);
     private readonly TokenBucket _joins = new(JoinBurst, JoinsPerSecond);
     private readonly TokenBucket _strangers = new(StrangerBurst, StrangersPerSecond);
+    private readonly TokenBucket _unread = new(UnreadBurst, UnreadPerSecond);
+
     /// <summary>Shows newcomers which keys are in use, and refuses whom the operator doesn't let in.</summary>
     public KeyDesk? Keys { get; set; }
 
@@ -79,6 +87,16 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
     {
         if (_strangers.TryTake(state.Now))
             Hello(to, Reach.Proven);
+    }
+
+    /// <summary>
+    /// A frame came under a key that this node has not. Where it never had one, the flock may have let it in by a welcome that was lost: members
+    /// watch it, and it knows none to ask for the key.
+    /// </summary>
+    public void HelloUnread(NetAddress from)
+    {
+        if (state.Gate.Ring.Count == 0 && !state.View.IsLive(from) && _unread.TryTake(state.Now))
+            Hello(from, Reach.Proven);
     }
 
     public bool OnHello(NetAddress from, ulong salt, ref WireReader reader)
