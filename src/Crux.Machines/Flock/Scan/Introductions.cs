@@ -90,12 +90,12 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
     }
 
     /// <summary>
-    /// A frame came under a key that this node has not. Where it never had one, the flock may have let it in by a welcome that was lost: members
+    /// A frame came under a key that this node has not. Where it never had one and knows few, the flock may have let it in by a welcome that was lost: members
     /// watch it, and it knows none to ask for the key.
     /// </summary>
     public void HelloUnread(NetAddress from)
     {
-        if (state.Gate.Ring.Count == 0 && !state.View.IsLive(from) && _unread.TryTake(state.Now))
+        if (state.Gate.Ring.Count == 0 && state.View.LiveCount <= MaxLonely && !state.View.IsLive(from) && _unread.TryTake(state.Now))
             Hello(from, Reach.Proven);
     }
 

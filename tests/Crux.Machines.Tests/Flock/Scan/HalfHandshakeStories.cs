@@ -1,6 +1,7 @@
 using Crux.Machines.Flock;
 using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Events;
+using Crux.Machines.Flock.Membership;
 using Crux.Machines.Flock.Scan;
 
 namespace Crux.Machines.Tests.Flock.Scan;
@@ -41,9 +42,10 @@ public sealed class HalfHandshakeStories
     }
 
     [Theory]
-    [InlineData(false, Introductions.UnreadBurst)]
-    [InlineData(true, 0)]
-    public void Frames_under_keys_of_nobody_get_a_few_hellos_of_who_never_had_a_key_and_none_of_others(bool hasKeys, int hellos)
+    [InlineData(false, 0, Introductions.UnreadBurst)]
+    [InlineData(false, Introductions.MaxLonely, 0)]
+    [InlineData(true, 0, 0)]
+    public void Frames_under_keys_of_nobody_get_a_few_hellos_of_a_lonely_newcomer_and_none_of_others(bool hasKeys, int fellows, int hellos)
     {
         var flock = SealedFlock.InService(3, 3, OneContact);
         var frame = Array.Empty<byte>();
@@ -51,6 +53,8 @@ public sealed class HalfHandshakeStories
         flock.Run(Second);
         var victim = hasKeys ? flock.Nodes[2] : flock.Start(Late);
         victim.Island = 1;
+        for (var host = 50; host < 50 + fellows; host++)
+            victim.Machine.State.View.Put(new MemberRecord(TestFlock.AddressOf(host), 1, RecordStatus.Alive, (ulong)host), flock.Now);
         var answers = 0;
         flock.Sniffer = (from, to, _) => answers += from == victim && TestFlock.HostOf(to) >= 100 ? 1 : 0;
         // Its generation, and its sender's salt.
