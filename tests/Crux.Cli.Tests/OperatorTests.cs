@@ -71,20 +71,34 @@ public sealed class OperatorTests : IDisposable
     }
 
     [Fact]
-    public async Task Of_two_changes_made_at_once_none_is_lost_unsaid()
+    public async Task A_change_undoes_no_other_that_was_made_meanwhile()
     {
         await using var node = await StaticNode.StartAsync();
-        var (root, done) = (node.WriteKey(), new List<string>());
-        for (var round = 0; round < 10; round++)
-        {
-            string[] names = [$"one{round}", $"two{round}"];
-            foreach (var name in names)
-                await Transcript.OfAsync("operator", "key", name, "--out", _folder.Path);
-            var runs = await Task.WhenAll(names.Select(name => Task.Run(() => node.RunAsync("operator", "add", name, "--role", "view", "--key", _folder.At($"{name}.operator.pub"), "--operator-key", root))));
-            done.AddRange(names.Where((_, which) => runs[which].Code == ExitCode.Ok));
-            Assert.All(runs.Where(run => run.Code != ExitCode.Ok), run => Assert.Contains("give the command again", run.Error.ReplaceLineEndings(" "), StringComparison.Ordinal));
-        }
-        Assert.Equal(done.Order(StringComparer.Ordinal), node.Desk.Roster.Operators.Select(it => it.Name).Order(StringComparer.Ordinal));
+        await Transcript.OfAsync("operator", "key", "alice", "--out", _folder.Path);
+        string[] add = ["operator", "add", "alice", "--role", "view", "--key", _folder.At("alice.operator.pub"), "--operator-key", node.WriteKey()];
+        node.Desk.AfterAuthority = () => (node.Desk.Roster, node.Desk.AfterAuthority) = (OperatorRoster.Empty.With(new("bob", 1, OperatorRole.View), out _)!, null);
+
+        var late = await node.RunAsync(add);
+        Assert.Equal(ExitCode.Refused, late.Code);
+        Assert.Contains("give the command again", late.Error.ReplaceLineEndings(" "), StringComparison.Ordinal);
+        Assert.Empty(node.Desk.Orders);
+
+        Assert.Equal(ExitCode.Ok, (await node.RunAsync(add)).Code);
+        Assert.Equal(["alice", "bob"], node.Desk.Roster.Operators.Select(it => it.Name).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task Who_adds_one_operator_too_many_hears_how_to_make_room()
+    {
+        await using var node = await StaticNode.StartAsync();
+        node.Desk.Roster = Enumerable.Range(1, OperatorRoster.MaxOperators)
+            .Aggregate(OperatorRoster.Empty, (roster, number) => roster.With(new($"op{number}", (ulong)number, OperatorRole.View), out _)!);
+        await Transcript.OfAsync("operator", "key", "alice", "--out", _folder.Path);
+
+        var run = await node.RunAsync("operator", "add", "alice", "--role", "view", "--key", _folder.At("alice.operator.pub"), "--operator-key", node.WriteKey());
+        Assert.Equal(ExitCode.Refused, run.Code);
+        Assert.Contains("crux operator remove", run.Error, StringComparison.Ordinal);
+        Assert.Empty(node.Desk.Orders);
     }
 
     [Theory]

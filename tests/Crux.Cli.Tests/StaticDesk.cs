@@ -52,10 +52,17 @@ internal sealed class StaticDesk : IOrderDesk, IDisposable
     /// <summary>What happens when an order is taken.</summary>
     public Action? OnOrder { get; set; }
 
+    /// <summary>What happens while the answer about the authority is on its way.</summary>
+    public Action? AfterAuthority { get; set; }
+
     public string? Problem { get; set; }
 
-    public Task<FlockAuthority> GetAuthorityAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(new FlockAuthority("main", "prod", Standing.Sealing.Uuid, 7, Key.PublicKey) { Roster = Roster, OfOthers = [.. Orders.Where(order => !order.SignerKey.IsEmpty)] });
+    public Task<FlockAuthority> GetAuthorityAsync(CancellationToken cancellationToken)
+    {
+        var authority = new FlockAuthority("main", "prod", Standing.Sealing.Uuid, 7, Key.PublicKey) { Roster = Roster, OfOthers = [.. Orders.Where(order => !order.SignerKey.IsEmpty)] };
+        AfterAuthority?.Invoke();
+        return Task.FromResult(authority);
+    }
 
     public Task<FlockStanding> LookAsync(CancellationToken cancellationToken) => Task.FromResult(Standing);
 

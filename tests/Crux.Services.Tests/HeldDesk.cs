@@ -3,7 +3,7 @@ using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Keys;
 using Crux.Services.Operator;
 
-namespace Crux.Services.Tests.Trust;
+namespace Crux.Services.Tests;
 
 /// <summary>A flock that takes every order, and takes its time: each waits until the test lets all go.</summary>
 internal sealed class HeldDesk(INodeSigner root) : IOrderDesk
@@ -11,7 +11,7 @@ internal sealed class HeldDesk(INodeSigner root) : IOrderDesk
     private readonly TaskCompletionSource _release = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public FlockAuthority Authority { get; } = new("lab", "demo", 7, 0, root.PublicKey);
+    public FlockAuthority Authority { get; set; } = new("lab", "demo", 7, 0, root.PublicKey);
 
     /// <summary>Ends when the first order has come.</summary>
     public Task Arrived => _arrived.Task;
