@@ -11,11 +11,15 @@ internal sealed partial class FlockReporter : IDisposable
     /// <summary>The log category and the meter.</summary>
     public const string Name = "Crux.Flock";
 
+    /// <summary>Reports of replays that are no warning, after each goodbye: its copies are reported some moments before or after it is.</summary>
+    private const int HarmlessReplays = 2;
+
     private readonly ILogger _logger;
     private readonly Meter _meter;
     private readonly Counter<long> _leaderChanges;
     private readonly Counter<long> _viewChanges;
     private bool _hasKeys;
+    private long _replaysSinceGoodbye;
 
     public FlockReporter(ILoggerFactory loggers, string node, IConfab confab, FlockCounters counters, Func<GroupSnapshot> current)
     {
@@ -33,6 +37,10 @@ internal sealed partial class FlockReporter : IDisposable
     public void Report(FlockEvent news)
     {
         _hasKeys |= news is KeysInUse;
+        if (news is MemberLeft { Why: Departure.Left })
+            _replaysSinceGoodbye = 0;
+        else if (news is DatagramRejected { Reason: RejectReason.Replay })
+            _replaysSinceGoodbye++;
         switch (news)
         {
             case MemberJoined joined:
@@ -59,6 +67,8 @@ internal sealed partial class FlockReporter : IDisposable
             // Every newcomer speaks, and is spoken to, before it has the flock's keys, and before all have heard of it.
             case DatagramRejected { Reason: RejectReason.WrongTier or RejectReason.Stranger }:
             case DatagramRejected { Reason: RejectReason.UnknownKey } when !_hasKeys:
+            // Who stops sends the same goodbye three times.
+            case DatagramRejected { Reason: RejectReason.Replay } when _replaysSinceGoodbye <= HarmlessReplays:
             case KeysInUse or OrderTaken or FlockSealed:
                 LogNews(news.Text);
                 break;

@@ -18,6 +18,22 @@ public sealed class FlockReporterTests
         Assert.Equal(["Information", "Information", "Warning"], logs.Lines.Select(line => line.Split(' ')[0]));
     }
 
+    /// <summary>Whenever a node was stopped, every member warned of a replay.</summary>
+    [Fact]
+    public void The_copies_of_goodbyes_are_worth_no_warning_and_replays_that_go_on_are()
+    {
+        var (logs, confab) = (new CollectedLogs(), new EndlessConfab());
+        using var reporter = new FlockReporter(logs, "new", confab, new FlockCounters(), () => throw new InvalidOperationException("Nobody reads the meter."));
+        var copy = new DatagramRejected(confab.Address, RejectReason.Replay, 1);
+        var goodbye = new MemberLeft(new Member { Id = new NodeId(0, 2), Name = "old", Address = confab.Address, Incarnation = 1 }, Departure.Left);
+        foreach (var news in (FlockEvent[])[goodbye, copy, copy, goodbye, goodbye, copy, copy, goodbye with { Why = Departure.Evicted }])
+            reporter.Report(news);
+        Assert.All(logs.Lines, line => Assert.StartsWith("Information", line, StringComparison.Ordinal));
+
+        reporter.Report(copy);
+        Assert.StartsWith("Warning 1110", logs.Lines.Last(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_leader_is_said_to_be_elected_only_while_it_is()
     {
