@@ -17,13 +17,15 @@ internal static class Rotation
         while (true)
         {
             var keys = await node.Operator.GetKeysAsync(new GetKeysRequest(), node.Within(cancellationToken));
-            if (isOver(keys) || DateTime.UtcNow > until)
+            if (isOver(keys))
                 return keys;
             var text = keys.Next == 0 ? "Waiting for the leader to begin."
                 : keys.Needed == 0 ? $"Generation {keys.Next} is made; the leader counts who holds it."
                 : $"Generation {keys.Next}: {keys.Holding} of {keys.Needed} members hold it.";
             if (!run.IsJson && text != told)
                 run.Terminal.Out.WriteLine(told = text);
+            if (DateTime.UtcNow > until)
+                return keys;
             await Task.Delay(Period, cancellationToken);
         }
     }

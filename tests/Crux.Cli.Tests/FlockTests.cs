@@ -27,7 +27,8 @@ public sealed class FlockTests
     {
         await using var node = await Unsealed();
         node.Desk.OnOrder = () => node.Desk.Standing = node.Desk.Standing with { Sealing = new SealStatus(0, 0, "2 of 3 nodes are seen", 0) };
-        var run = await node.RunAsync("flock", "seal", "--expect", "3", "--operator-key", node.WriteKey(), "--timeout", "1s");
+        var key = node.WriteKey();
+        var run = await node.WaitOutAsync(() => ["flock", "seal", "--expect", "3", "--operator-key", key]);
         Assert.Equal(ExitCode.No, run.Code);
         Assert.Contains("2 of 3 nodes are seen", run.Out, StringComparison.Ordinal);
     }

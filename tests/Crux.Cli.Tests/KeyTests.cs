@@ -44,7 +44,8 @@ public sealed class KeyTests
     {
         await using var node = await StaticNode.StartAsync(it =>
             it.Desk.OnOrder = () => it.Keys.Now = it.Keys.Now with { Next = 4, Holding = 2, Needed = 3, Missing = [NetAddress.V4(0x0A00_0003, 23123)] });
-        var run = await node.RunAsync("key", "rotate", "--operator-key", node.WriteKey(), "--timeout", "2s");
+        var key = node.WriteKey();
+        var run = await node.WaitOutAsync(() => ["key", "rotate", "--operator-key", key]);
         Assert.Equal(ExitCode.No, run.Code);
         Assert.Contains("Generation 4: 2 of 3 members hold it.", run.Out, StringComparison.Ordinal);
         Assert.Contains("10.0.0.3:23123", run.Out, StringComparison.Ordinal);
@@ -57,7 +58,7 @@ public sealed class KeyTests
     {
         await using var node = await StaticNode.StartAsync(it => it.Keys.Now = it.Keys.Now with { Next = 4 });
         var key = node.WriteKey();
-        var stuck = await node.RunAsync("key", "rotate", "--operator-key", key, "--timeout", "2s");
+        var stuck = await node.WaitOutAsync(() => ["key", "rotate", "--operator-key", key]);
         Assert.Equal(ExitCode.No, stuck.Code);
         Assert.Contains("! Generation 4 was made before this order", stuck.Out, StringComparison.Ordinal);
 
@@ -117,7 +118,8 @@ public sealed class KeyTests
     {
         await using var node = await StaticNode.StartAsync(it => it.Desk.OnOrder = () => it.Keys.Now = it.Keys.Now with { Generation = 4, Next = next, IsOutdated = isOutdated });
         using var folder = new TemporaryFolder();
-        var run = await node.RunAsync("secret", "replace", "--out", folder.At("new.flock"), "--operator-key", node.WriteKey(), "--timeout", "2s", "--json");
+        var key = node.WriteKey();
+        var run = await node.WaitOutAsync(() => ["secret", "replace", "--out", folder.At($"{Guid.NewGuid():N}.flock"), "--operator-key", key, "--json"]);
         Assert.Equal((ExitCode.No, false), (run.Code, run.Json.GetProperty("done").GetBoolean()));
         Assert.Contains("Not done yet", run.Json.GetProperty("warnings")[0].GetString(), StringComparison.Ordinal);
     }
@@ -266,7 +268,8 @@ public sealed class KeyTests
     public async Task A_generation_that_nobody_has_counted_yet_is_not_said_to_be_held_by_none_of_none()
     {
         await using var node = await StaticNode.StartAsync(it => it.Desk.OnOrder = () => it.Keys.Now = it.Keys.Now with { Next = 4 });
-        var run = await node.RunAsync("key", "rotate", "--operator-key", node.WriteKey(), "--timeout", "2s");
+        var key = node.WriteKey();
+        var run = await node.WaitOutAsync(() => ["key", "rotate", "--operator-key", key]);
         Assert.Contains("Generation 4 is made; the leader counts who holds it.", run.Out, StringComparison.Ordinal);
     }
 

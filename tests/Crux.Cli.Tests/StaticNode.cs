@@ -123,7 +123,23 @@ internal sealed class StaticNode : IAsyncDisposable
     /// <summary>Where <see cref="WriteKey"/> puts it.</summary>
     public string KeyPath => _folder.At("prod.operator");
 
-    public Task<Transcript> RunAsync(params string[] arguments) => Transcript.OfAsync(["--socket", Socket, .. arguments]);
+    /// <summary>Runs a command on this node. Unless the test names a timeout it has a long one: a busy machine is not what is tested.</summary>
+    public Task<Transcript> RunAsync(params string[] arguments) =>
+        Transcript.OfAsync(arguments.Contains("--timeout") ? ["--socket", Socket, .. arguments] : ["--socket", Socket, "--timeout", "30s", .. arguments]);
+
+    /// <summary>
+    /// Runs a command that is to wait in vain and say so before its time is over. A machine that stalls over the last question makes a timeout of that;
+    /// then it is given again, with more time.
+    /// </summary>
+    public async Task<Transcript> WaitOutAsync(Func<string[]> arguments)
+    {
+        for (var seconds = 2; ; seconds *= 2)
+        {
+            var run = await RunAsync([.. arguments(), "--timeout", $"{seconds}s"]);
+            if (run.Code != ExitCode.Timeout || seconds >= 16)
+                return run;
+        }
+    }
 
     /// <summary>Ends the server as a stopping daemon does: the socket's file stays only if it was killed.</summary>
     public Task StopAsync() => _app.StopAsync(new CancellationToken(canceled: true));
