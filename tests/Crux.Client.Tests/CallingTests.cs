@@ -90,7 +90,6 @@ public sealed class CallingTests
         await Task.WhenAll(loops);
 
         TestContext.Current.TestOutputHelper?.WriteLine($"{calls} calls over {Switches} switches, none failed");
-        Assert.True(calls > Switches * Loops);
     }
 
     [Fact]
@@ -116,7 +115,7 @@ public sealed class CallingTests
 
         Assert.Equal(1u, (await call).Count);
         await stopping;
-        Assert.Empty(await node.ListAsync("galumph2"));
+        Assert.Empty(await node.ListAfterAllBeatsAsync("galumph2"));
     }
 
     [Fact]

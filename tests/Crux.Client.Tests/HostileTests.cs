@@ -1,19 +1,19 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Crux.Client.Connect;
 using Crux.Listening;
 using Crux.Protos.Samples;
 using Crux.System.Load;
 using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Crux.Client.Tests;
 
 /// <summary>The bench "hostile" in small: every wrong way to knock, and what honest callers notice of it.</summary>
 public sealed class HostileTests
 {
-    private const int MostBegun = 20 * HandshakeRoom.FailureBurst;
-
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -53,23 +53,27 @@ public sealed class HostileTests
     [Fact]
     public async Task A_source_that_only_begins_handshakes_is_turned_away_and_those_who_are_in_stay_in()
     {
+        // By the machine's clock a slow one would be forgiven its failures as fast as it makes them.
+        var time = new FakeTimeProvider();
         await using var node = await LocalNode.StartNewAsync();
+        Surroundings.PutUp(node.Socket, Surroundings.Real with { NewGuard = _ => new HandshakeGuard(time, () => TimeSpan.Zero) });
         await using var service = await TestService.StartAsync(node.Socket, "galumph2_3");
+        Surroundings.TakeDown(node.Socket);
         await using var channel = CruxChannel.For("galumph2", options => options.Socket = node.Socket);
         await TableAsync(channel);
         var door = new HostileDoor(service.Address.ToEndPoint());
         using var line = Load.Open(node.Socket);
         var right = await HostileKeys.SignedAsync(line, ByteString.CopyFrom(service.Pin.Span), Cancel);
-        var begun = 0;
-        // A slow machine's failures are forgiven while it makes them, and so it needs more of them.
-        do
-            await door.BeginAsync(Cancel);
-        while (++begun < HandshakeRoom.FailureBurst || (begun < MostBegun && await door.ShowAsync(right, Cancel)));
+        Assert.True(await door.ShowAsync(right, Cancel));
 
-        Assert.InRange(begun, HandshakeRoom.FailureBurst, MostBegun - 1);
+        // More than may fail: one that is gone before the service has taken it up is not counted.
+        for (var begun = 0; begun < HandshakeRoom.FailureBurst + HandshakeRoom.MaxPerSource; begun++)
+            await door.BeginAsync(Cancel);
+
+        Assert.False(await door.ShowAsync(right, Cancel));
         await TableAsync(channel);
-        // Its turn comes again.
-        await Eventually.True(() => door.ShowAsync(right, Cancel).GetAwaiter().GetResult(), "the source is let try again");
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.True(await door.ShowAsync(right, Cancel));
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class KeyBanTests
         await using var batch = Client(node, "batch");
         using var one = await WatchAsync(web);
         using var other = await WatchAsync(batch);
-        var (next, still) = (EndOf(one), EndOf(other));
+        var (next, still) = (one.EndAsync(), other.EndAsync());
 
         node.Rules.Ban(node.Self.Id, "web");
 
@@ -37,7 +37,7 @@ public sealed class KeyBanTests
         await using var service = await TestService.StartAsync(node.Socket, "galumph2_3");
         await using var web = Client(node, "web");
         using var stream = await WatchAsync(web);
-        var next = EndOf(stream);
+        var next = stream.EndAsync();
 
         node.Rules.Ban(node.Self.Id, "web", forGood: true);
 
@@ -55,11 +55,11 @@ public sealed class KeyBanTests
         await using var service = await TestService.StartAsync(node.Socket, "galumph2_3");
         await using var web = Client(node, "web");
         using var stream = await WatchAsync(web);
-        var next = EndOf(stream);
+        var next = stream.EndAsync();
 
         node.Rules.Ban(node.Self.Id, "web", to: "other1", forGood: true);
         node.Rules.Ban(new NodeId(1, 2), "web", forGood: true);
-        Assert.True(CanCall(web));
+        await new Galumph.GalumphClient(web).TableAsync(new TableRequest(), cancellationToken: Cancel);
         Assert.False(next.IsCompleted);
         node.Rules.Ban(node.Self.Id, "web", to: "galumph2", forGood: true);
 
@@ -73,7 +73,7 @@ public sealed class KeyBanTests
         await using var service = await TestService.StartAsync(node.Socket, "galumph2_3", options => options.KeyOverlap = TimeSpan.Zero);
         await using var web = Client(node, "web");
         using var stream = await WatchAsync(web);
-        var next = EndOf(stream);
+        var next = stream.EndAsync();
         var before = Convert.ToHexString(service.Pin.Span);
 
         node.Rules.Ban(node.Self.Id, "galumph2_3");
@@ -133,9 +133,6 @@ public sealed class KeyBanTests
         Assert.True(await call.ResponseStream.MoveNext(Cancel));
         return call;
     }
-
-    // A stream may tell of the service's health meanwhile: that it tells something is no end.
-    private static async Task EndOf(AsyncServerStreamingCall<HealthCheckResponse> call) => await call.ResponseStream.ReadAllAsync(Cancel).CountAsync(Cancel);
 
     private static bool CanCall(CruxChannel channel)
     {

@@ -120,6 +120,14 @@ internal sealed class LocalNode : IAsyncDisposable
         return reply.Offers;
     }
 
+    /// <summary>The same, once the reeve has all that the heartbeater was told so far: a point that is registered now comes behind that.</summary>
+    public async Task<IReadOnlyList<Offer>> ListAfterAllBeatsAsync(string api)
+    {
+        using var marker = await RegisterAsync("marker1_0", NetAddress.V4(0x7F000001, 9), new byte[32]);
+        await UntilListedAsync("marker1", offers => offers.Count == 1, "the marker");
+        return await ListAsync(api);
+    }
+
     /// <summary>Waits until the list of an api is as wanted.</summary>
     public async Task UntilListedAsync(string api, Func<IReadOnlyList<Offer>, bool> asWanted, string what)
     {

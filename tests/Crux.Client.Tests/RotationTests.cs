@@ -60,7 +60,7 @@ public sealed class RotationTests
         await using var channel = Client(node);
         using var watch = new Grpc.Health.V1.Health.HealthClient(channel).Watch(new Grpc.Health.V1.HealthCheckRequest(), cancellationToken: Cancel);
         Assert.True(await watch.ResponseStream.MoveNext(Cancel));
-        var next = watch.ResponseStream.MoveNext(Cancel);
+        var next = watch.EndAsync();
 
         var generation = node.Generations.Turn("", atOnce: false).Number;
         await Eventually.True(() => channel.Route.Ready is [{ Key.Generation: var own }] && own == generation, "the client has a new key");
@@ -78,7 +78,7 @@ public sealed class RotationTests
         Assert.Null(await thief.TryAsync());
         using var stream = thief.Watch();
         Assert.True(await stream.ResponseStream.MoveNext(Cancel));
-        var next = stream.ResponseStream.MoveNext(Cancel);
+        var next = stream.EndAsync();
 
         node.Generations.Turn("web", atOnce: true);
         await using var honest = Client(node);

@@ -90,7 +90,7 @@ public sealed class RuleTests
         using var other = new Health.HealthClient(batch).Watch(new HealthCheckRequest(), cancellationToken: cancel);
         Assert.True(await one.ResponseStream.MoveNext(cancel));
         Assert.True(await other.ResponseStream.MoveNext(cancel));
-        var (next, still) = (one.ResponseStream.MoveNext(cancel), other.ResponseStream.MoveNext(cancel));
+        var (next, still) = (one.EndAsync(), other.EndAsync());
 
         node.Rules.Add("deny web galumph2");
 

@@ -15,7 +15,7 @@ public sealed class StreamingTests
         using var call = new Health.HealthClient(channel).Watch(new HealthCheckRequest(), cancellationToken: cancel);
 
         Assert.True(await call.ResponseStream.MoveNext(cancel));
-        var next = call.ResponseStream.MoveNext(cancel);
+        var next = call.EndAsync();
         channel.Route.Ready[0].Abort();
 
         var failure = await Assert.ThrowsAsync<RpcException>(() => next);

@@ -80,6 +80,7 @@ public sealed class TelemetryTests
             await Eventually.True(() => channel.Route.Ready is [{ Offering.Instance: "switch1_4" }], "the newer one");
             await client.RegisterAsync(new GalumphInstance { Name = "refused once" }, cancellationToken: cancel);
         }
+        await Eventually.True(() => channel.Route.Ready is [{ Offering.Instance: "switch1_3" }], "the older one again");
         await client.RegisterAsync(new GalumphInstance { Name = "after" }, cancellationToken: cancel);
 
         string[] path = ["switch1_3", "switch1_4", "switch1_4", "switch1_3"];

@@ -46,6 +46,8 @@ internal sealed class LocalReeve : IDisposable
     {
         var beats = new Heartbeater.HeartbeaterClient(_channel).Beat(cancellationToken: Stop);
         var point = new Point { InstanceId = "by-hand", Instance = instance, Address = address.ToString(), KeyHash = pin, Status = Protos.Status.Serving };
+        // It beats once, and the flock's time runs much faster than a process starts.
+        point.ValidFor = Google.Protobuf.WellKnownTypes.Duration.FromTimeSpan(TimeSpan.FromMinutes(10));
         await beats.RequestStream.WriteAsync(new BeatRequest { Points = { point } }, Stop);
         Assert.True(await beats.ResponseStream.MoveNext(Stop), $"{_node} ended the stream");
         Assert.Empty(beats.ResponseStream.Current.Refused);

@@ -19,7 +19,10 @@ internal sealed class TestFlock : IAsyncDisposable
         var flock = new TestFlock();
         var keys = Enumerable.Range(0, count).Select(_ => ECDsa.Create(ECCurve.NamedCurves.nistP256)).ToList();
         var members = keys.Select((key, i) => Members.Of($"node{i + 1}", key, 0x7F000001 + (uint)i)).ToArray();
-        var options = reeve ?? new ReeveOptions { ReconnectBackoff = TimeSpan.FromMilliseconds(5), MaxReconnectBackoff = TimeSpan.FromMilliseconds(50) };
+        var options = reeve ?? new ReeveOptions
+        {
+            ReconnectBackoff = TimeSpan.FromMilliseconds(5), MaxReconnectBackoff = TimeSpan.FromMilliseconds(50), FirstAnswerWait = TimeSpan.FromSeconds(30),
+        };
         for (var i = 0; i < count; i++)
         {
             var view = new StaticView(members[i].Id, members);

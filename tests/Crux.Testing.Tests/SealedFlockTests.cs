@@ -5,6 +5,9 @@ namespace Crux.Testing.Tests;
 
 public sealed class SealedFlockTests
 {
+    /// <summary>How long a call waits that nobody is to answer.</summary>
+    private static readonly TimeSpan InVain = TimeSpan.FromSeconds(2);
+
     [Fact]
     public async Task A_flock_that_starts_with_rules_lets_in_whom_they_name_until_they_say_otherwise()
     {
@@ -33,7 +36,7 @@ public sealed class SealedFlockTests
 
         await flock.RevokeAsync(thief, Stop);
 
-        await flock.UntilAsync(async () => await AskAsync(theirs) != StatusCode.OK, "node3 to be shut out", Stop);
+        await flock.UntilAsync(async () => await AskAsync(theirs, InVain) != StatusCode.OK, "node3 to be shut out", Stop);
         await flock.UntilAsync(async () => (await AnswerAsync(home)).StartsWith("node2:", StringComparison.Ordinal), "calls to go to node2", Stop);
         Assert.StartsWith("node2:", await AnswerAsync(home), StringComparison.Ordinal);
     }
@@ -75,8 +78,8 @@ public sealed class SealedFlockTests
 
         await flock.RevokeAsync(flock.Nodes[1], Stop);
 
-        await flock.UntilAsync(async () => await AskAsync(home) != StatusCode.OK, "node1's processes to hear of it", Stop);
-        Assert.NotEqual(StatusCode.OK, await AskAsync(home));
+        await flock.UntilAsync(async () => await AskAsync(home, InVain) != StatusCode.OK, "node1's processes to hear of it", Stop);
+        Assert.NotEqual(StatusCode.OK, await AskAsync(home, InVain));
     }
 
     [Fact]
@@ -94,11 +97,11 @@ public sealed class SealedFlockTests
         }
     }
 
-    private static async Task<StatusCode> AskAsync(Crux.Client.CruxChannel channel)
+    private static async Task<StatusCode> AskAsync(Crux.Client.CruxChannel channel, TimeSpan? within = null)
     {
         try
         {
-            await AnswerAsync(channel);
+            await AnswerAsync(channel, within);
             return StatusCode.OK;
         }
         catch (RpcException refused)
@@ -107,8 +110,8 @@ public sealed class SealedFlockTests
         }
     }
 
-    private static async Task<string> AnswerAsync(Crux.Client.CruxChannel channel) =>
-        (await new Galumph.GalumphClient(channel).TableAsync(new TableRequest(), deadline: DateTime.UtcNow.AddSeconds(2), cancellationToken: Stop)).ServedBy;
+    private static async Task<string> AnswerAsync(Crux.Client.CruxChannel channel, TimeSpan? within = null) =>
+        (await new Galumph.GalumphClient(channel).TableAsync(new TableRequest(), deadline: DateTime.UtcNow + (within ?? TimeSpan.FromSeconds(30)), cancellationToken: Stop)).ServedBy;
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 }

@@ -26,7 +26,7 @@ public sealed class CruxHostTests
 
         // It answered with what it heard from the other one, which it called by selector.
         Assert.Equal("2_3 after galumph2_2", reply.ServedBy);
-        Assert.DoesNotContain(await node.ListAsync("galumph2"), offer => offer.Entry.Instance == "galumph2_3");
+        Assert.DoesNotContain(await node.ListAfterAllBeatsAsync("galumph2"), offer => offer.Entry.Instance == "galumph2_3");
     }
 
     [Fact]

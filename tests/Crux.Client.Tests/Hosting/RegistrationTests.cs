@@ -29,7 +29,7 @@ public sealed class RegistrationTests
 
         await Eventually.True(() => self.Problem is null, "registered");
 
-        Assert.Single(await node.ListAsync("galumph2"));
+        Assert.Single(await node.ListAfterAllBeatsAsync("galumph2"));
         await using var channel = CruxChannel.For("galumph2", options => options.Socket = node.Socket);
         var reply = await new Galumph.GalumphClient(channel).TableAsync(new TableRequest(), cancellationToken: TestContext.Current.CancellationToken);
         Assert.Equal(("galumph2_3", "its own"), (reply.ServedBy, await OwnService.AskAsync(channel)));

@@ -76,8 +76,9 @@ public sealed class RefusingInstanceTests
         await Eventually.True(() => channel.Route.Ready.Count == 1, "connected");
 
         // Twenty attempts with their pauses take some four seconds.
-        var failure = await Assert.ThrowsAsync<RpcException>(async () =>
-            await new Galumph.GalumphClient(channel).TableAsync(new TableRequest(), deadline: DateTime.UtcNow.AddSeconds(1), cancellationToken: TestContext.Current.CancellationToken));
+        var failure = await Eventually.Fails(
+            async () => await new Galumph.GalumphClient(channel).TableAsync(new TableRequest(), deadline: DateTime.UtcNow.AddSeconds(1), cancellationToken: TestContext.Current.CancellationToken),
+            "; node1:");
 
         Assert.Equal(StatusCode.DeadlineExceeded, failure.StatusCode);
         Assert.InRange(CruxFailure.Of(failure)!.Tried.Length, 2, 19);

@@ -148,6 +148,9 @@ public sealed class StewardServiceTests
     {
         await using var flock = await TestFlock.StartAsync(2);
         await StateAsync(flock[1], StewardPhase.Ready, flock[0]);
+        // A node has one stream: its own reeve would come back and take this one's place.
+        flock[1].View.Change(view => view with { Leader = null, Grade = LeaderGrade.None });
+        await flock[1].Reeve.WatchStateAsync(Quit).FirstAsync(state => state.Steward == StewardPhase.Absent, Quit);
         var member = flock[1].View.Current.Find(flock[0].View.Current.Self)!;
         using var call = new Protos.Steward.StewardClient(flock[1].Peers.Connect(member)).Attend(cancellationToken: Quit);
         Assert.True(await call.ResponseStream.MoveNext(Quit));
@@ -170,10 +173,11 @@ public sealed class StewardServiceTests
         using var watch = flock[2].ReeveClient.Watch(new WatchRequest { Selector = new Protos.Selector { Api = "galumph2" } }, cancellationToken: Quit);
         await OffersAsync(watch, 0);
         var point = Points.Of("galumph2_3", 4000);
-        point.ValidFor = Google.Protobuf.WellKnownTypes.Duration.FromTimeSpan(TimeSpan.FromSeconds(1));
-        var start = TimeProvider.System.GetTimestamp();
         using var process = await BeatingProcess.StartAsync(flock[1], point, Quit);
         await OffersAsync(watch, 1);
+        point.ValidFor = Google.Protobuf.WellKnownTypes.Duration.FromTimeSpan(TimeSpan.FromSeconds(1));
+        var start = TimeProvider.System.GetTimestamp();
+        await process.BeatAsync(point);
 
         // Its stream stays open, and it says no more.
         await OffersAsync(watch, 0);
