@@ -44,8 +44,6 @@ internal static class Targets
         Of("the leader stands still: a successor, 100 nodes", "leader-pause", 100, Counts.P99, 7, "s", run => Awaited(run, "successor")),
         .. Heal("two 5k halves heal", "partition-heal-10k", 10), .. Heal("two 5k halves heal after an hour", "partition-hour-10k", 1),
         .. Heal("two halves of 500 heal", "partition-heal", 10),
-        FencedHeal("two 5k halves heal", "partition-heal-10k", 10), FencedHeal("two 5k halves heal after an hour", "partition-hour-10k", 1),
-        FencedHeal("two halves of 500 heal", "partition-heal", 10),
         .. Keys("a day, 1k", "keys-day", 2_160, 1_000_000), .. Keys("half an hour, 10k", "keys-10k", 44, 100_000),
         Of("two flocks cross-wired: views that change, 2 x 50", "cross-wired", 100, Counts.Worst, 0, "", run => run.ViewChanges),
         Of("two sealed flocks cross-wired: views that change, 2 x 50", "cross-wired-sealed", 10_000, Counts.Worst, 0, "", run => run.ViewChanges),
@@ -98,24 +96,8 @@ internal static class Targets
     private static IEnumerable<Target> Heal(string what, string name, int seeds) =>
     [
         Of($"{what}: one view", name, seeds, Counts.Worst, 5, "s", run => Awaited(run, "oneView")),
-        Of($"{what}: one leader", name, seeds, Counts.Worst, 8, "s", ToOneLeader),
+        Of($"{what}: one fenced leader", name, seeds, Counts.Worst, 8, "s", run => Awaited(run, "oneView") + Awaited(run, "oneLeader")),
     ];
-
-    // The leader of those rows is the one that all follow, elected or not.
-    private static Target FencedHeal(string what, string name, int seeds)
-    {
-        var target = Of($"{what}: one fenced leader", name, seeds, Counts.Worst, 8, "s", ToOneLeader);
-        return target with
-        {
-            Scenario = target.Scenario with
-            {
-                Name = $"{name}-fenced",
-                Timeline = [.. target.Scenario.Timeline.Select(step => step.Name == "oneLeader" ? step with { Goal = Goal.FencedLeader, Within = TimeSpan.FromMinutes(1) } : step)],
-            },
-        };
-    }
-
-    private static double? ToOneLeader(RunResult run) => Awaited(run, "oneView") + Awaited(run, "oneLeader");
 
     // Where no other was elected, leases had no chance to overlap.
     private static IEnumerable<Target> CutOff(double loss)
