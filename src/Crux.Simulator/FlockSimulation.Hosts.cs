@@ -96,7 +96,7 @@ public sealed partial class FlockSimulation
     /// <summary>What a node's machine counted in this life; null while it is off.</summary>
     public FlockCounters? CountersOf(int node) => _nodes[node].Machine?.Counters;
 
-    /// <summary>Whether a node's process runs: neither off nor halted.</summary>
+    /// <summary>Whether a node's process runs: neither off nor halted, but for a <see cref="Stall"/>.</summary>
     public bool IsRunning(int node) => _nodes[node].IsRunning;
 
     /// <summary>The id that a node keeps over all its lives.</summary>
@@ -166,11 +166,16 @@ public sealed partial class FlockSimulation
     /// <summary>Halts a node's process for a while: its socket goes on filling.</summary>
     public void Pause(int node, TimeSpan span)
     {
-        _nodes[node].IsPaused = true;
+        Halt(_nodes[node], span, onlyStalls: false);
         Links.Touch();
         _nodes[node].DisturbedAt = _now;
-        _leaders.Halted(_nodes[node]);
-        Schedule(_now + span.Ticks, SimulatedEventKind.Resume, node);
+    }
+
+    /// <summary>The same for a moment, which is no excuse for anything: goals wait for the node, and to evict it is false. Does nothing to one that is off or halted.</summary>
+    public void Stall(int node, TimeSpan span)
+    {
+        if (_nodes[node].IsAwake)
+            Halt(_nodes[node], span, onlyStalls: true);
     }
 
     /// <summary>Cuts one direction: what <paramref name="from"/> send does not reach <paramref name="to"/>.</summary>
@@ -227,7 +232,7 @@ public sealed partial class FlockSimulation
     public void SetClockRate(int node, int ppm)
     {
         _nodes[node].Clock.SetRate(_now, ppm);
-        if (_nodes[node].IsRunning)
+        if (_nodes[node].IsAwake)
         {
             _nodes[node].ScheduledAt = long.MaxValue;
             At(_nodes[node]).TickWhileDue(_nodes[node]);
@@ -256,6 +261,13 @@ public sealed partial class FlockSimulation
             throw new ScenarioException($"A run has at most {MaxFloods} floods, and a step makes one at each of its nodes: name fewer.");
         _floods.Add(new Flood((long)(TimeSpan.TicksPerSecond / perSecond), _now + span.Ticks, bytes, forges));
         Schedule(_now + 1, SimulatedEventKind.Garbage, node, _floods.Count - 1);
+    }
+
+    private void Halt(SimulatedNode node, TimeSpan span, bool onlyStalls)
+    {
+        (node.IsPaused, node.OnlyStalls, node.ResumesAt) = (true, onlyStalls, _now + span.Ticks);
+        _leaders.Halted(node);
+        Schedule(node.ResumesAt, SimulatedEventKind.Resume, node.Index);
     }
 
     // The one that goes before all others claims to lead in its first step; a flock that grew long ago follows it already.

@@ -95,7 +95,17 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
 
     public bool IsPaused { get; set; }
 
-    public bool IsRunning => IsOn && !IsPaused;
+    /// <summary>When its last pause ends.</summary>
+    public long ResumesAt { get; set; }
+
+    /// <summary>Its last pause is a stall, which excuses nothing: it counts as running all the while.</summary>
+    public bool OnlyStalls { get; set; }
+
+    /// <summary>Whether its machine is called at this moment.</summary>
+    public bool IsAwake => IsOn && !IsPaused;
+
+    /// <summary>Whether goals and invariants count it.</summary>
+    public bool IsRunning => IsOn && (!IsPaused || OnlyStalls);
 
     /// <summary>How often its process was started.</summary>
     public int Boots { get; private set; }

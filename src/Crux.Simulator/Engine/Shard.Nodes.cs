@@ -79,7 +79,7 @@ internal sealed partial class Shard
                 Start(node);
                 TickWhileDue(node);
                 break;
-            case SimulatedEventKind.Deadline when node.IsRunning && node.ScheduledAt == Now:
+            case SimulatedEventKind.Deadline when node.IsAwake && node.ScheduledAt == Now:
                 node.ScheduledAt = long.MaxValue;
                 TickWhileDue(node);
                 break;
@@ -90,7 +90,7 @@ internal sealed partial class Shard
             case SimulatedEventKind.Delivery or SimulatedEventKind.Replay:
                 Arrive(node, happening.From, happening.Payload);
                 break;
-            case SimulatedEventKind.Resume when node.IsPaused:
+            case SimulatedEventKind.Resume when node.IsPaused && node.ResumesAt == Now:
                 Resume(node);
                 break;
             case SimulatedEventKind.Serve:
@@ -151,7 +151,7 @@ internal sealed partial class Shard
             Lost++;
         }
         Payloads.Release(payload);
-        if (node.IsRunning && !waits)
+        if (node.IsAwake && !waits)
             TickWhileDue(node);
     }
 
@@ -166,7 +166,7 @@ internal sealed partial class Shard
     private void Serve(SimulatedNode node)
     {
         node.IsServing = false;
-        if (!node.IsRunning || !node.Backlog.TryDequeue(out var waiting))
+        if (!node.IsAwake || !node.Backlog.TryDequeue(out var waiting))
             return;
         Receive(node, waiting.From, waiting.Payload);
         Payloads.Release(waiting.Payload);
@@ -176,9 +176,12 @@ internal sealed partial class Shard
 
     private void Resume(SimulatedNode node)
     {
-        node.DisturbedAt = node.BusySince = Now;
-        node.IsPaused = false;
-        _world.Links.Touch();
+        (node.BusySince, node.IsPaused) = (Now, false);
+        if (!node.OnlyStalls)
+        {
+            node.DisturbedAt = Now;
+            _world.Links.Touch();
+        }
         // A deadline that came while it was halted went by unheard.
         node.ScheduledAt = long.MaxValue;
         do

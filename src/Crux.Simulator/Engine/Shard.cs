@@ -112,7 +112,7 @@ internal sealed partial class Shard
             try
             {
                 LookAtLeader(Happen(node, happening));
-                if (happening.Kind == SimulatedEventKind.Resume)
+                if (happening.Kind == SimulatedEventKind.Resume && !node.IsPaused)
                     Woke(node);
             }
             catch (Exception error)

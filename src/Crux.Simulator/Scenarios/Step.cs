@@ -26,8 +26,14 @@ public sealed record Step(StepKind Kind, int Line)
     /// <summary>The part of datagrams lost on the way out.</summary>
     public double Outbound { get; init; }
 
-    /// <summary>Half of one turn of a flip-flop.</summary>
+    /// <summary>Half of one turn of a flip-flop; from one stall of a stutter to the next.</summary>
     public TimeSpan Period { get; init; }
+
+    /// <summary>How long a node that stutters stands still each time.</summary>
+    public TimeSpan Stall { get; init; }
+
+    /// <summary>Whether the nodes stand still at the same moments; else each at its own, a <see cref="Period"/> apart in the mean.</summary>
+    public bool Together { get; init; }
 
     /// <summary>Clock rates are spread evenly over this many parts per million, both ways.</summary>
     public int Ppm { get; init; }

@@ -24,6 +24,9 @@ public enum StepKind
     /// <summary>Halts processes for a while.</summary>
     Pause,
 
+    /// <summary>Halts processes for a moment, again and again.</summary>
+    Stutter,
+
     /// <summary>Cuts nodes off from all others, both ways.</summary>
     Partition,
 

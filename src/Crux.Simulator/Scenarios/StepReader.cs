@@ -45,6 +45,7 @@ internal static class StepReader
         StepKind.Await => ReadAwait(section, step),
         StepKind.PowerOn => step with { Over = section.Span("over", TimeSpan.Zero, TimeSpan.Zero, Day) },
         StepKind.Pause => step with { For = section.Span("for", TimeSpan.FromSeconds(20), Tick, Day) },
+        StepKind.Stutter => ReadStutter(section, step),
         StepKind.Loss => ReadLoss(section, step),
         StepKind.FlipFlop => step with { Period = section.Span("period", TimeSpan.FromSeconds(20), Tick, Day), For = section.OptionalSpan("for", Tick, Day) },
         StepKind.ClockRate => step with { Ppm = section.Whole("ppm", 500, 0, 10_000) },
@@ -67,6 +68,22 @@ internal static class StepReader
 
     private static Step ReadNetwork(Section? section, Step step, NetworkConditions network) =>
         step with { Network = NetworkReader.Read(section, network), KeepsLoss = section?.Has("loss") != true };
+
+    private static Step ReadStutter(Section section, Step step)
+    {
+        var stutter = step with
+        {
+            Stall = section.Span("stall", TimeSpan.FromSeconds(1), Tick, Day),
+            Period = section.Span("period", TimeSpan.FromSeconds(3), Tick, Day),
+            Together = section.Flag("together", false),
+            For = section.OptionalSpan("for", Tick, Day),
+        };
+        if (stutter.For < stutter.Stall)
+            throw section.Problem("for", "Not one stall fits: 'for' must be at least as long as 'stall'.");
+        return stutter.Stall < stutter.Period
+            ? stutter
+            : throw section.Problem("do", "These nodes would never run: 'stall' must be shorter than 'period', which counts from the beginning of one stall to that of the next.");
+    }
 
     private static Step ReadLoss(Section section, Step step)
     {

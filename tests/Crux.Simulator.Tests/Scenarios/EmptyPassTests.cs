@@ -52,6 +52,25 @@ public sealed class EmptyPassTests
         Assert.Equal((loss, false), (run.World.Nodes[3].LossIn, run.World.Nodes[3].IsOutcast));
     }
 
+    [Theory, InlineData("stutter", """, "stall": "10s", "period": "11s", "together": true, "for": "10s" """, false), InlineData("pause", """, "for": "10s" """, true)]
+    public void A_pause_excuses_an_eviction_and_a_stall_does_not(string step, string more, bool isExcused)
+    {
+        var result = Run($$"""{ "nodes": 4, "start": "settled", "timeline": [{ "do": "await" }, { "do": "{{step}}", "at": "40s"{{more}} }] }""");
+        Assert.Equal(isExcused, result.EvictionsFalse == 0);
+    }
+
+    /// <summary>The end of the stall is neither that of the pause, nor does it make the leader one that holds its lease awake.</summary>
+    [Theory, InlineData("pause"), InlineData("leave")]
+    public void A_leader_can_be_lost_in_the_middle_of_a_stall(string step)
+    {
+        var result = Run($$"""
+            { "nodes": 4, "timeline": [{ "do": "await", "what": "fencedLeader" }, { "do": "stutter", "nodes": "leader", "together": true, "for": "1s", "after": "20s" },
+              { "do": "{{step}}", "nodes": "same" }] }
+            """);
+        Assert.Empty(result.Violations);
+        Assert.Equal((true, 1), (result.Ok, result.LeaderChanges));
+    }
+
     [Theory, InlineData(0.3, "\"latency\": \"5ms\""), InlineData(0.1, "\"loss\": 0.1")]
     public void The_loss_of_a_flag_outlasts_a_step_that_says_nothing_of_loss(double loss, string change)
     {

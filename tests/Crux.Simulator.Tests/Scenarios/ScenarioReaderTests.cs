@@ -36,6 +36,8 @@ public sealed class ScenarioReaderTests
     [InlineData(1, "'at' or 'after', not both", "{ \"timeline\": [ { \"at\": \"5s\", \"after\": \"5s\" } ] }")]
     [InlineData(2, "This step is for 20 s, and one before it for 40 s", "{ \"timeline\": [ { \"at\": \"40s\" },\n{ \"at\": \"20s\" } ] }")]
     [InlineData(1, "Nothing is lost", "{ \"timeline\": [ { \"do\": \"loss\", \"nodes\": 3 } ] }")]
+    [InlineData(1, "Not one stall fits", "{ \"timeline\": [ { \"do\": \"stutter\", \"for\": \"0.5s\" } ] }")]
+    [InlineData(1, "would never run", "{ \"timeline\": [ { \"do\": \"stutter\", \"stall\": \"3s\" } ] }")]
     [InlineData(1, "is a list in brackets", "{ \"timeline\": {} }")]
     [InlineData(1, "is an object in braces", "[]")]
     [InlineData(2, "This is no JSON", "{ \"nodes\": 5,\n nodes }")]

@@ -14,8 +14,8 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
 
     private readonly PriorityQueue<Action, (TimeSpan At, int Order)> _ends = new();
 
-    /// <summary>The last steps that gave each node a loss, and a hunger: the end of an earlier one does not end them.</summary>
-    private readonly Dictionary<int, Step> _losses = [], _hungers = [];
+    /// <summary>The last steps that gave each node a loss, a hunger and a stutter: the end of an earlier one does not end them.</summary>
+    private readonly Dictionary<int, Step> _losses = [], _hungers = [], _stutters = [];
     private int _order;
 
     /// <summary>What could not be done, and so fails the run.</summary>
@@ -88,6 +88,9 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
                 break;
             case StepKind.Pause when world.IsRunning(node):
                 world.Pause(node, step.For!.Value);
+                break;
+            case StepKind.Stutter:
+                Stutter(step, node);
                 break;
             case StepKind.Loss:
                 _losses[node] = step;
@@ -189,6 +192,26 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
         world.SetLoss(node, deaf && !isOver ? 1 : 0, 0);
         if (!isOver)
             EndAfter(until - world.Now < period ? until - world.Now : period, _losses, node, () => FlipFlop(node, period, until, !deaf));
+    }
+
+    private void Stutter(Step step, int node)
+    {
+        _stutters[node] = step;
+        var lastAt = world.Now + step.For - step.Stall ?? TimeSpan.MaxValue;
+        var first = step.Together ? TimeSpan.Zero : random.Next(lastAt - world.Now < step.Period ? lastAt - world.Now : step.Period);
+        // What is queued for this very moment is not done before time goes on.
+        if (first == TimeSpan.Zero)
+            Stall(step, node, lastAt);
+        else
+            EndAfter(first, _stutters, node, () => Stall(step, node, lastAt));
+    }
+
+    private void Stall(Step step, int node, TimeSpan lastAt)
+    {
+        world.Stall(node, step.Stall);
+        var next = step.Together ? step.Period : step.Stall + random.Next(2 * (step.Period - step.Stall));
+        if (world.Now + next <= lastAt)
+            EndAfter(next, _stutters, node, () => Stall(step, node, lastAt));
     }
 
     private void EndAfter(TimeSpan? span, Dictionary<int, Step> latest, int node, Action end)
