@@ -52,6 +52,8 @@ internal static class Targets
         Of("a tenth take 100 datagrams/s at most, 20 % loss: healthy nodes evicted, 60 nodes", "starved-few", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
         Of("three take 25 datagrams/s at most, bursts: healthy nodes evicted, 17 nodes", "starved-bursts", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
         Of("all take 33 datagrams/s at most from their start: a fenced leader, 10 nodes", "starved-start", 100, Counts.Worst, 120, "s", run => Awaited(run, "fencedLeader")),
+        .. Stutter("all stand still together for 0.9 s in 3, 20 nodes", "stutter-together", 30),
+        .. Stutter("each stands still for half of the time, 20 % loss, 5 nodes", "stutter-apart", 60),
         Of("a write takes up to 1.6 s, a datagram 0.6 s: a fenced leader, 10 nodes", "slow-disks", 300, Counts.P99, 10, "s", run => Awaited(run, "fencedLeader")),
         Of("a write takes up to 1.6 s, a datagram 0.6 s: a successor, 10 nodes", "slow-disks", 300, Counts.P99, 30, "s", run => Awaited(run, "successor")),
         Of("500 come to one at once: a node's busiest second", "one-contact", 10, Counts.Worst, 1_500_000, "B", run => run.PeakBytesPerSecond.Max),
@@ -106,6 +108,12 @@ internal static class Targets
         yield return With(Of($"{what}: leases that overlap", "leader-cut-off", 100, Counts.Worst, 0, "", run => run.Violations.Count(it => it.Invariant == Invariant.OneLease)), 100, loss);
         yield return With(Of($"{what}: successors", "leader-cut-off", 100, Counts.Least, 1, "", run => run.LeaderChanges), 100, loss);
     }
+
+    private static IEnumerable<Target> Stutter(string what, string scenario, double limit) =>
+    [
+        Of($"{what}: a crash known to all", scenario, 100, Counts.Worst, limit, "s", run => Awaited(run, "crashKnown")),
+        Of($"{what}: healthy nodes evicted", scenario, 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
+    ];
 
     private static Target Crash(double loss, double limit) => With(
         Of(FormattableString.Invariant($"a crash known to all, 1k, {100 * loss} % loss"), "crash-one", 30, Counts.Worst, limit, "s", run => Awaited(run, "crashKnown")),

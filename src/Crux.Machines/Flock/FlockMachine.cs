@@ -288,22 +288,7 @@ public sealed partial class FlockMachine : IDisposable
         }
         var late = now - Instant.Max(_ranAt, NextDeadline);
         _ranAt = Instant.Max(now, _ranAt);
-        // Less than a window and others still believed in this node; more, and they may have gone on without it.
-        var window = _state.Options.SilenceWindow;
-        if (late > window)
-            _leadership.Resign();
-        if (_state.Pace.Note(now, late > behind ? late : behind))
-            _state.Raise(new SelfLagging());
-        if (late > _state.Options.BeatPeriod / 2 || behind > window)
-            _state.LateUntil = now + window;
-        if (late <= window - _state.Options.BeatPeriod)
-            return;
-        _state.AbstainsUntil = now + window;
-        _detector.StartOver();
-        // Somebody may have been shut out meanwhile; only a sealed flock is told such things.
-        if (_state.Uuid != 0)
-            _state.Admission.Doubt(now + KeyDesk.TimeToLearn);
-        _state.Raise(new SelfStalled(late));
+        NoteDelay(late, behind);
     }
 
     // What it knows of the others was never its own to act on: it says goodbye, and is alone until it is started again.

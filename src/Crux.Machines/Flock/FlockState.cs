@@ -128,8 +128,11 @@ internal sealed class FlockState
 
     public bool Abstains => Now < AbstainsUntil;
 
-    /// <summary>While it lies ahead, this node runs late, and neither doubts nor alarms: what it has not heard may be waiting for it.</summary>
+    /// <summary>While it lies ahead, this node runs late, and says so with its beats.</summary>
     public Instant LateUntil { get; set; }
+
+    /// <summary>While it lies ahead, it neither doubts nor alarms for that: what it has not heard may be waiting for it.</summary>
+    public Instant InterruptedUntil { get; set; }
 
     /// <summary>When anything of any member was heard last.</summary>
     public Instant HeardAt { get; set; }
@@ -141,7 +144,7 @@ internal sealed class FlockState
     public Instant PartedUntil { get; set; }
 
     /// <summary>When this node may judge again; past where it may.</summary>
-    public Instant JudgesFrom => Instant.Max(Instant.Max(AbstainsUntil, LateUntil), HearsPoorlyUntil);
+    public Instant JudgesFrom => Instant.Max(Instant.Max(AbstainsUntil, InterruptedUntil), HearsPoorlyUntil);
 
     public bool Judges => Now >= JudgesFrom;
 

@@ -31,9 +31,13 @@ internal sealed class Pace(FlockOptions options)
     /// <summary>So long without any gives the whole pace back, where the last lag was of the <see cref="WarmUp"/>.</summary>
     public static readonly TimeSpan CalmAfterWarmUp = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>For so long stalls may keep a node from judging.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
     private Instant? _warmAt;
     private Instant? _laggedAt;
     private Instant _easesAt = Instant.Never;
+    private (Instant Since, Instant Last)? _stalls;
     private bool _isTold;
 
     /// <summary>How many times more seldom than the options say it asks: a power of two, and 1 while it keeps up.</summary>
@@ -43,6 +47,9 @@ internal sealed class Pace(FlockOptions options)
 
     /// <summary>It is slowed, and behind at this very moment: what it waits for may have come long ago.</summary>
     public bool IsBehind { get; private set; }
+
+    /// <summary>It was slowed by stalls that would not end, and is not back at its full pace.</summary>
+    public bool Stutters { get; private set; }
 
     /// <summary><see cref="FlockOptions.AskPeriod"/> at this pace.</summary>
     public TimeSpan AskPeriod => Stretched(options.AskPeriod);
@@ -61,7 +68,10 @@ internal sealed class Pace(FlockOptions options)
 
     private bool LaggedOnlyWhileNew => _laggedAt < _warmAt;
 
-    private TimeSpan Extra => new(options.AskPeriod.Ticks * (Stretch - 1) * SpareTurns);
+    // From a stall to a verdict: the time in which it judges nobody, the first probes, and the longest asking.
+    private TimeSpan TimeToJudge => options.SilenceWindow + options.BeatPeriod + MaxProbeTime;
+
+    private TimeSpan Extra => ExtraAt(Stretch);
 
     /// <summary>A period that is long against a turn of asking, made to last no less than two turns where those are stretched.</summary>
     public TimeSpan AtLeastTwoTurns(TimeSpan period) => Lag > period ? Lag : period;
@@ -76,11 +86,31 @@ internal sealed class Pace(FlockOptions options)
             NoteLag(now);
         else if (now >= _easesAt)
             (Stretch, _easesAt) = Stretch > 2 && !LaggedOnlyWhileNew ? (Stretch / 2, now + Calm) : (1, Instant.Never);
+        Stutters &= IsSlowed;
         IsBehind = IsSlowed && behind > Tolerance;
         var isNews = Stretch >= NotableStretch && !_isTold && !LaggedOnlyWhileNew;
         _isTold = IsSlowed && (_isTold || isNews);
         return isNews;
     }
+
+    /// <summary>
+    /// Takes a stall that would void what this node has asked. True where it need not: stalls have come too closely for a verdict, and for so long that
+    /// it goes on at the slowest pace instead, whose asking outlasts them (ADR 0067).
+    /// </summary>
+    public bool TryAbsorb(Instant now, TimeSpan stall)
+    {
+        // Others may have gone on without it; or too much of the asking would be gone.
+        if (stall > options.SilenceWindow || stall > (options.ProbeTime + ExtraAt(MaxStretch)) / 3)
+            return false;
+        var since = _stalls is { } stalls && now - stall - stalls.Last < TimeToJudge ? stalls.Since : now;
+        _stalls = (since, now);
+        if (now - since < Patience)
+            return false;
+        (Stutters, Stretch, _laggedAt, _easesAt) = (true, MaxStretch, now, now + Calm);
+        return true;
+    }
+
+    private TimeSpan ExtraAt(int stretch) => new(options.AskPeriod.Ticks * (stretch - 1) * SpareTurns);
 
     private void NoteLag(Instant now)
     {

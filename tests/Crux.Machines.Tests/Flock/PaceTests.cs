@@ -45,6 +45,29 @@ public sealed class PaceTests
         Assert.Equal(1, _pace.Stretch);
     }
 
+    [Theory]
+    [InlineData(1, 2, 4)]
+    [InlineData(2.5, 6.5, 2)]
+    [InlineData(1, 7, null)]
+    [InlineData(2.6, 2, null)]
+    public void Stalls_are_absorbed_after_ten_seconds_without_room_for_a_verdict(double stall, double between, int? refused)
+    {
+        var absorbed = Enumerable.Range(0, 20).Select(_ => _pace.TryAbsorb(_now += TimeSpan.FromSeconds(between + stall), TimeSpan.FromSeconds(stall))).ToList();
+        Assert.Equal(Enumerable.Range(0, 20).Select(number => number >= refused), absorbed);
+        Assert.Equal(refused is null ? (false, 1) : (true, Pace.MaxStretch), (_pace.Stutters, _pace.Stretch));
+
+        Note(5, after: Pace.Calm, TimeSpan.Zero);
+        Assert.Equal((false, 1), (_pace.Stutters, _pace.Stretch));
+        Assert.False(_pace.TryAbsorb(_now, TimeSpan.FromSeconds(stall)));
+    }
+
+    [Fact]
+    public void No_stall_is_absorbed_that_is_much_of_the_asking_however_long_the_window()
+    {
+        var pace = new Pace(Options with { BeatPeriod = TimeSpan.FromSeconds(10), SilenceWindow = TimeSpan.FromSeconds(25) });
+        Assert.DoesNotContain(true, Enumerable.Range(0, 20).Select(_ => pace.TryAbsorb(_now += TimeSpan.FromSeconds(21), TimeSpan.FromSeconds(20))));
+    }
+
     /// <summary>The bound on false evictions counts these turns.</summary>
     [Fact]
     public void At_every_pace_as_many_turns_outlast_the_longest_outage()

@@ -44,6 +44,12 @@ public sealed class StarvationTests
         Assert.InRange(most, 0, MaxVerifications);
     }
 
+    /// <summary>Nobody came to a verdict between two stalls.</summary>
+    [Theory]
+    [InlineData("stutter-together", 1)]
+    [InlineData("stutter-apart", 1)]
+    public void A_flock_that_goes_on_stuttering_loses_the_dead_one_and_no_other(string name, ulong seed) => AssertHolds(name, seed);
+
     /// <summary>Whoever fell behind missed beats, asked for those too, and fell further behind, until none reached more than a few.</summary>
     [Theory]
     [InlineData(1)]

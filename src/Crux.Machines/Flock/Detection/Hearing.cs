@@ -33,7 +33,7 @@ internal sealed class Hearing(FlockState state, Observers observers, HearingTest
     /// <summary>What is told where too little is known to say anything.</summary>
     public const byte Unknown = byte.MaxValue;
 
-    /// <summary>What is told by who runs late, and neither doubts nor alarms for a moment.</summary>
+    /// <summary>What is told by who runs late, and neither doubts nor alarms for a moment; or, where it stutters, only slowly.</summary>
     public const byte JudgesNobody = 254;
 
     /// <summary>What is told by who can't keep up with what comes, and judges at a slower <see cref="Pace"/>: what it misses says nothing of its line.</summary>
@@ -106,7 +106,8 @@ internal sealed class Hearing(FlockState state, Observers observers, HearingTest
         var part = state.Now - _lastAt < state.Options.SilenceWindow ? Part : null;
         // No beat tells nothing new while others speak: those from whom beats came may have evicted this node, and then are not silent.
         var isAlone = state.Now - Instant.Max(_lastAt, state.HeardAt) >= state.Options.SilenceWindow;
-        IsPoor = part is > 0 ? part <= Poor || test.FoundPoor : IsPoor && !isAlone && state.Now - _lastAt < StandsFor;
+        // Those who stand still with it send fewer beats: where it stutters, only the test tells of its line.
+        IsPoor = part is > 0 ? (part <= Poor && !state.Pace.Stutters) || test.FoundPoor : IsPoor && !isAlone && state.Now - _lastAt < StandsFor;
         if (part is > 0 and <= Doubtful)
             test.Open();
     }

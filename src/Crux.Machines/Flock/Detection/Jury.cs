@@ -186,7 +186,7 @@ internal sealed class Jury(FlockState state, AlarmBook alarms, Observers observe
                 watches |= watcher == state.Self.Address;
                 gone -= subject.HasWordOf(watcher) ? 1 : 0;
                 muted += IsSilent(watcher) && subject.HasWordOf(watcher) ? 1 : 0;
-                count += IsSilent(watcher) || (observers.Abstainers.Has(watcher) && !subject.HasWordOf(watcher)) ? 0 : 1;
+                count += IsSilent(watcher) || IsExcused(watcher, subject) ? 0 : 1;
             }
             // A deaf one accuses all before it is evicted. Among few, fewer words are needed from then on, and its own must not be one of them.
             muted += observers.IsSmall ? gone : 0;
@@ -199,6 +199,10 @@ internal sealed class Jury(FlockState state, AlarmBook alarms, Observers observe
         // This node's own word counts where it watches the subject; elsewhere it only says whom not to wait for.
         return (subject.Said - unheard - (!isMine && subject.IsMine ? 1 : 0), ((5 * able) + 7) / 8);
     }
+
+    // Only by who finds the subject silent too, and is quicker than they: else the first few words of those who stutter would be all that it takes.
+    private bool IsExcused(NetAddress watcher, AlarmCase subject) =>
+        subject.IsMine && !state.Pace.Stutters && observers.Abstainers.Has(watcher) && !subject.HasWordOf(watcher);
 
     // Only its own observers can say so: else any two members could silence all that watch a third.
     private bool IsSilent(NetAddress watcher) =>
