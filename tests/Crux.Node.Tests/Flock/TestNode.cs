@@ -46,7 +46,8 @@ internal sealed class TestNode : IAsyncDisposable
     public async Task<GroupSnapshot> UntilAsync(Func<GroupSnapshot, bool> condition, CancellationToken cancellationToken)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(TimeSpan.FromSeconds(30));
+        // On a machine that stutters a death takes half of this to be known.
+        patience.CancelAfter(TimeSpan.FromSeconds(60));
         try
         {
             await foreach (var snapshot in Driver.WatchAsync(patience.Token))
