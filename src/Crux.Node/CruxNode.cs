@@ -11,7 +11,7 @@ namespace Crux.Node;
 /// One node of a flock: its sockets, its services, its keys. <c>fulcrum run</c> is a process around one of these; a process may hold
 /// many, each with an address, a state directory and a socket path of its own.
 /// </summary>
-/// <remarks>Thread-safe. Starts once; after <see cref="StopAsync"/> or <see cref="AbortAsync"/> it is done for.</remarks>
+/// <remarks>Thread-safe. Starts once; after <see cref="StopAsync"/> or <see cref="AbortAsync"/> it is done for. Both wait for a start that is under way: cancel that to cut it short.</remarks>
 public sealed class CruxNode : IAsyncDisposable
 {
     private readonly CruxNodeOptions _options;
@@ -21,8 +21,9 @@ public sealed class CruxNode : IAsyncDisposable
     private readonly bool _ownsLevels;
     private readonly OperatorEvents _events;
     private readonly BootSequence _boot;
-    private readonly SemaphoreSlim _ending = new(1, 1);
+    private readonly SemaphoreSlim _transition = new(1, 1);
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private NodeCore? _core;
     private NodeParts? _parts;
     private int _started;
     private bool _ended;
@@ -92,16 +93,14 @@ public sealed class CruxNode : IAsyncDisposable
     /// tells when it has found its place.
     /// </summary>
     /// <exception cref="NodeStartException">It can't start; the message says what is wrong and what to do. Nothing is left open.</exception>
+    /// <exception cref="InvalidOperationException">It was started before, or stopped.</exception>
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
         if (Interlocked.Exchange(ref _started, 1) != 0)
             throw new InvalidOperationException("A node starts once.");
         try
         {
-            // On the caller, not on the pool: fifty starts queued there would keep the first nodes' loops from turning, and they would doubt each other.
-            _parts = await NodeParts.OpenAsync(_options, Network, Boot, _events, _levels, _clock, _loggers);
-            await _boot.StartAsync(cancellationToken);
-            _ = WatchOverAsync(_parts);
+            await BeginAsync(cancellationToken);
         }
         catch
         {
@@ -122,9 +121,29 @@ public sealed class CruxNode : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await StopAsync();
 
+    private async Task BeginAsync(CancellationToken cancellationToken)
+    {
+        await _transition.WaitAsync(CancellationToken.None);
+        try
+        {
+            ObjectDisposedException.ThrowIf(_ended, this);
+            // On the caller, not on the pool: fifty starts queued there would keep the first nodes' loops from turning, and they would doubt each other.
+            _core = await NodeCore.OpenAsync(_options, Network, _events, _clock, _loggers);
+            // The others are looked for while the rest is made, which takes longer than to find them.
+            _core.Flock.Start();
+            _parts = new NodeParts(_core, _options, Network, Boot, _events, _levels, _clock, _loggers);
+            await _boot.StartAsync(cancellationToken);
+            _ = WatchOverAsync(_parts);
+        }
+        finally
+        {
+            _transition.Release();
+        }
+    }
+
     private async Task EndAsync(Func<NodeParts, Task> end)
     {
-        await _ending.WaitAsync(CancellationToken.None);
+        await _transition.WaitAsync(CancellationToken.None);
         try
         {
             if (_ended)
@@ -136,13 +155,15 @@ public sealed class CruxNode : IAsyncDisposable
                 await end(parts);
                 await parts.DisposeAsync();
             }
+            if (_core is { } core)
+                await core.DisposeAsync();
             if (_ownsLevels)
                 _levels.Dispose();
         }
         finally
         {
             _completion.TrySetResult();
-            _ending.Release();
+            _transition.Release();
         }
     }
 

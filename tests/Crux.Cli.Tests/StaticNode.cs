@@ -158,7 +158,7 @@ internal sealed class StaticNode : IAsyncDisposable
     }
 
     private TrustDriver NewTrust() => new(
-        new MemoryGroupStore(), 0, [], Desk.Key.PublicKey, Desk.Key.Signer, Desk, new NoPeers(), View, new RuleBoard(), new MonotonicClock(Time), NullLoggerFactory.Instance);
+        new MemoryGroupStore(), kept: null, 0, [], Desk.Key.Signer, Desk, new NoPeers(), View, new RuleBoard(), new MonotonicClock(Time), NullLoggerFactory.Instance);
 
     public static NodeId Id(int node) => new(((ulong)node << 56) | 0x0011_2233_4455_6677UL, (ulong)node);
 

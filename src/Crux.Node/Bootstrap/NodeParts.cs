@@ -1,16 +1,10 @@
-using System.Reflection;
-using System.Security.Cryptography;
 using Crux.Listening;
-using Crux.Machines.Flock;
 using Crux.Machines.Flock.Authority;
-using Crux.Machines.Flock.Durable;
 using Crux.Machines.Flock.Events;
-using Crux.Machines.Flock.Keys;
 using Crux.Machines.Health;
 using Crux.Machines.Registry;
 using Crux.Node.Confab;
 using Crux.Node.Flock;
-using Crux.Node.Groups;
 using Crux.Node.Security;
 using Crux.Services;
 using Crux.Services.Health;
@@ -23,12 +17,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Crux.Node.Bootstrap;
 
-/// <summary>Everything that one running node is made of, wired and not yet started. The only place that knows all parts.</summary>
+/// <summary>Everything that a node has around its <see cref="NodeCore"/>, wired and not yet started. The only place that knows all parts.</summary>
 internal sealed class NodeParts : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _closing = new();
-    private readonly NodeIdentity _identity;
+    private readonly NodeCore _core;
     private readonly PeerConnections _connections;
     private readonly PeerChannels _channels;
     private readonly FlockOrderDesk _desk;
@@ -44,11 +38,11 @@ internal sealed class NodeParts : IAsyncDisposable
     private Task _watchingAddress = Task.CompletedTask;
     private Task _watchingSocket = Task.CompletedTask;
 
-    private NodeParts(
-        CruxNodeOptions options, NodeDoors doors, NodeIdentity identity, FlockDriver flock, NodeMemory memory, INodeNetwork network, BootReport boot, OperatorEvents events, LogLevelOverrides levels,
-        MonotonicClock clock, ILoggerFactory loggers)
+    /// <summary>Wires them to <paramref name="core"/>, which stays the caller's; its flock may have found the others already.</summary>
+    public NodeParts(NodeCore core, CruxNodeOptions options, INodeNetwork network, BootReport boot, OperatorEvents events, LogLevelOverrides levels, MonotonicClock clock, ILoggerFactory loggers)
     {
-        (_identity, Flock, Events) = (identity, flock, events);
+        (_core, Events) = (core, events);
+        var (identity, doors, flock, memory) = core;
         _desk = new FlockOrderDesk(flock);
         _operators = new OperatorBoard(memory.OperatorKey);
         foreach (var order in memory.Orders)
@@ -66,7 +60,7 @@ internal sealed class NodeParts : IAsyncDisposable
             Rack = options.Rack,
             FlockId = options.FlockId,
             Group = options.Flock,
-            Version = DaemonVersion,
+            Version = NodeCore.DaemonVersion,
         };
         Heartbeater = new HeartbeaterDriver(flock, options.FlockId, new HealthOptions(), clock, loggers);
         Reeve = new ReeveDriver(flock, Heartbeater, _channels, new ReeveOptions(), clock, loggers);
@@ -77,9 +71,9 @@ internal sealed class NodeParts : IAsyncDisposable
         // What a crash kept from the record the flock's machine still remembers.
         foreach (var order in memory.Orders)
             _audit.Note(order);
-        Trust = new TrustDriver(memory.Store, memory.Lineage, memory.Orders, memory.OperatorKey, identity.Signer, _desk, _channels, flock, board, clock, loggers);
+        Trust = new TrustDriver(memory.Store, memory.Rules, memory.Lineage, memory.Orders, identity.Signer, _desk, _channels, flock, board, clock, loggers);
         _generations = new KeyGenerations(
-            clock.Time, options.KeyPeriod, memory.Keys, book => KeepKeys(FlockDirectory(options), book), () => Reeve.Current.Steward == StewardPhase.Ready);
+            clock.Time, options.KeyPeriod, memory.Keys, book => KeepKeys(options, book), () => Reeve.Current.Steward == StewardPhase.Ready);
         _banned = new BannedKeys(board, flock, _generations);
         _addressWatch = new AddressWatch(flock.Address, options, () => flock.Current, network, clock, new AddressReporter(loggers.CreateLogger(AddressReporter.Category), events));
         _socketWatch = new SocketWatch(Path.GetFullPath(options.Socket), clock.Time, loggers.CreateLogger(BootReporter.Category), events);
@@ -120,13 +114,9 @@ internal sealed class NodeParts : IAsyncDisposable
             services => services.AddSingleton(board).AddSingleton(_generations).AddCruxPeerServices(flock, Steward, Healthminder), routes => routes.MapCruxPeerServices());
     }
 
-    /// <summary>The version of this build.</summary>
-    public static string DaemonVersion { get; } =
-        typeof(NodeParts).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "0";
+    public NodeId Id => _core.Identity.Id;
 
-    public NodeId Id => _identity.Id;
-
-    public FlockDriver Flock { get; }
+    public FlockDriver Flock => _core.Flock;
 
     /// <summary>The flock, as everybody but its driver sees it.</summary>
     public IGroupView View => Flock;
@@ -153,91 +143,20 @@ internal sealed class NodeParts : IAsyncDisposable
     private static void Unheeded(Task question) =>
         _ = question.ContinueWith(static asked => asked.Exception, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
-    /// <summary>Reads the node's files and takes its ports; nothing is sent yet.</summary>
-    /// <exception cref="NodeStartException">The options, a file or the network don't allow it; the message says what to do.</exception>
-    public static async Task<NodeParts> OpenAsync(
-        CruxNodeOptions options, INodeNetwork network, BootReport boot, OperatorEvents events, LogLevelOverrides levels, MonotonicClock clock, ILoggerFactory loggers)
-    {
-        if (options.Problems() is { Count: > 0 } problems)
-            throw new NodeStartException(string.Join(Environment.NewLine, problems));
-        NodeIdentity? identity = null;
-        IConfab? confab = null;
-        NodeDoors? doors = null;
-        FlockMachine? machine = null;
-        FlockStore? store = null;
-        try
-        {
-            var file = FlockFile.Read(options.FlockFile);
-            identity = NodeIdentity.Load(options.StateDirectory);
-            var bloc = new BlocId(options.Bloc);
-            store = FlockStore.Open(options.StateDirectory, bloc, options.Flock);
-            var plan = AddressPlan.Make(options.Address, options.Port, options.Ranges, options.Contacts);
-            confab = network.Open(plan);
-            // All of them first: a node that others have seen and that can't answer them is worse than one that failed to start.
-            doors = NodeDoors.Take(confab.Address, options.Socket);
-            var self = new FlockSelf
-            {
-                Name = options.Name,
-                Address = confab.Address,
-                PublicKey = identity.PublicKey,
-                BootSecret = RandomNumberGenerator.GetBytes(FlockSelf.BootSecretBytes),
-                StartedAt = (uint)Math.Clamp(DateTimeOffset.UtcNow.ToUnixTimeSeconds(), 0, uint.MaxValue),
-                Rack = options.Rack,
-                Version = DaemonVersion,
-                Attributes = MachineFacts.Read(),
-            };
-            machine = new FlockMachine(
-                self,
-                new FlockCredentials(options.Flock, bloc, file.Secret) { OperatorPublicKey = file.OperatorPublicKey },
-                new FlockOptions { Ranges = [.. plan.Neighbourhood], Contacts = [.. plan.Contacts] },
-                identity.Signer,
-                new AesFrameCipherSource(),
-                BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
-                clock.Now(),
-                store.Memory);
-            var flock = new FlockDriver(machine, confab, store, clock, loggers) { Scheduled = options.Precedence && confab is UdpConfab ? new CallingThread() : null };
-            var keys = KeyBookFile.Read(FlockDirectory(options), out var keysProblem);
-            var memory = new NodeMemory(
-                FileGroupStore.Open(options.StateDirectory, bloc, options.Flock), machine.Sealing.Uuid, machine.RememberedOrders, file.OperatorPublicKey, LocalNames.Open(options.Identities),
-                AuditFile.Open(options.StateDirectory, bloc, options.Flock), keys, keysProblem, HealthJournalFile.Open(options.StateDirectory, bloc, options.Flock));
-            var reporter = new BootReporter(loggers.CreateLogger(BootReporter.Category), events);
-            foreach (var damage in memory.Problems)
-                reporter.Damaged(damage);
-            return new NodeParts(options, doors, identity, flock, memory, network, boot, events, levels, clock, loggers);
-        }
-        catch (Exception problem)
-        {
-            machine?.Dispose();
-            store?.Dispose();
-            identity?.Dispose();
-            doors?.Dispose();
-            if (confab is not null)
-                await confab.DisposeAsync();
-            if (problem is FlockFileException or ConfabException)
-                throw new NodeStartException(problem.Message, problem);
-            if (problem is FlockMemoryException unreadable)
-                throw new NodeStartException($"{unreadable.Message} {FlockStore.Cure(unreadable.Kind)}", problem);
-            if (problem is GroupStoreException lost)
-                throw new NodeStartException(lost.Message, problem);
-            throw;
-        }
-    }
-
-    /// <summary>Begins to look for the flock, and meanwhile builds what serves the other nodes.</summary>
-    public async Task StartFlockAsync(CancellationToken cancellationToken)
+    /// <summary>Begins to act on what the flock tells, and builds what serves the other nodes.</summary>
+    public async Task FollowFlockAsync(CancellationToken cancellationToken)
     {
         Trust.Start();
-        // Each with a queue of its own: an order is raised once, and a thousand members that come at once must not push it out.
+        var news = _core.News;
         _heeding = Task.WhenAll(
-            HeedAsync(news => news is OrderTaken or FlockSealed, ObeyAsync),
-            // Beside what is done about an order, never before it: a revocation must not wait for a slow disk.
-            HeedAsync(news => news is OrderTaken, RecordAsync),
-            HeedAsync(IsAlarm, AlarmAsync),
+            HeedAsync(news.ToObey, ObeyAsync),
+            // A newcomer may have a hundred orders by now, each a flush of the disk: the servers don't wait for that.
+            Task.Run(() => HeedAsync(news.ToRecord, RecordAsync), CancellationToken.None),
+            HeedAsync(news.Alarms, AlarmAsync),
             _banned.RunAsync(_stopping.Token));
         _following = FollowViewAsync();
         _watchingAddress = _addressWatch.RunAsync(_stopping.Token);
         _watchingSocket = _socketWatch.RunAsync(_closing.Token);
-        Flock.Start();
         _generations.Start();
         await Peers.StartAsync(cancellationToken);
     }
@@ -282,7 +201,6 @@ internal sealed class NodeParts : IAsyncDisposable
         _channels.Dispose();
         await Task.WhenAll(Peers.DisposeAsync().AsTask(), Local.DisposeAsync().AsTask());
         _generations.Dispose();
-        _identity.Dispose();
         _stopping.Dispose();
         _closing.Dispose();
     }
@@ -291,11 +209,9 @@ internal sealed class NodeParts : IAsyncDisposable
     public async Task WatchOverAsync() =>
         await await Task.WhenAny(Flock.Completion, Heartbeater.Completion, Reeve.Completion, Steward.Completion, Healthminder.Completion, Trust.Completion, _watchingAddress, _watchingSocket);
 
-    private static string FlockDirectory(CruxNodeOptions options) => FlockStore.DirectoryOf(options.StateDirectory, new BlocId(options.Bloc), options.Flock);
-
-    private void KeepKeys(string directory, KeyBook book)
+    private void KeepKeys(CruxNodeOptions options, KeyBook book)
     {
-        KeyBookFile.Write(directory, book);
+        KeyBookFile.Write(FlockStore.DirectoryOf(options.StateDirectory, new BlocId(options.Bloc), options.Flock), book);
         Events.Publish("service", $"Processes of this node take new keys: generation {book.Highest}.");
     }
 
@@ -341,11 +257,11 @@ internal sealed class NodeParts : IAsyncDisposable
         }
     }
 
-    private async Task HeedAsync(Func<FlockEvent, bool> wanted, Func<FlockEvent, Task> heed)
+    private async Task HeedAsync(IAsyncEnumerable<FlockEvent> queue, Func<FlockEvent, Task> heed)
     {
         try
         {
-            await foreach (var news in Flock.WatchEventsAsync(wanted, _stopping.Token))
+            await foreach (var news in queue.WithCancellation(_stopping.Token))
                 await heed(news);
         }
         catch (OperationCanceledException)
@@ -373,9 +289,6 @@ internal sealed class NodeParts : IAsyncDisposable
         _audit.Note(((OrderTaken)news).Order);
         return Task.CompletedTask;
     }
-
-    private static bool IsAlarm(FlockEvent news) =>
-        news is NameTaken or AttributesHeldBack or CloneSeen or PutAside or PartitionSeen or SelfStalled or SelfLagging or SelfEvicted or SteppedDown or ForeignFlock or FlockSealed;
 
     private Task AlarmAsync(FlockEvent news)
     {

@@ -11,9 +11,9 @@ internal static class NodeSteps
     [
         new Step
         {
-            // First of all: others are looked for while the servers are built, which takes most of the time.
+            // First of all: its loop runs already, and the others may be waiting for this node's port.
             Name = "flock",
-            Start = cancellation => parts().StartFlockAsync(cancellation),
+            Start = cancellation => parts().FollowFlockAsync(cancellation),
             Follow = cancellation => Standings.OfFlock(parts().View, cancellation),
         },
         new Step

@@ -164,7 +164,6 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
     {
         if (Interlocked.Exchange(ref _started, 1) != 0)
             return;
-        _reporter.Started(Current.Self, _confab.Address, _confab.Neighbourhood, _machine.Neighbourhood.Contacts);
         // Not of the pool: there a beat would wait behind handshakes and calls (ADR 0048).
         new Thread(() => _ = RunAsync()) { Name = "flock", IsBackground = true }.UnsafeStart();
     }
@@ -193,6 +192,9 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
         Exception? broken = null;
         try
         {
+            _precedence?.Mind(_clock.Now(), behindSince: null);
+            // Not by who starts the loop: a process's first line of log takes 10 ms, and that one has servers to build.
+            _reporter.Started(Current.Self, _confab.Address, _confab.Neighbourhood, _machine.Neighbourhood.Contacts);
             var buffer = new byte[BufferBytes];
             var hasBegun = false;
             for (; _ending == Ending.None; hasBegun = true)

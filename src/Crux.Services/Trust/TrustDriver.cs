@@ -47,26 +47,25 @@ public sealed class TrustDriver : IAsyncDisposable
     private string? _notKept;
     private Instant _writeDue = Instant.Never;
 
-    /// <summary>A driver with what the store has.</summary>
+    /// <summary>A driver that does nothing yet.</summary>
     /// <param name="store">Where rules are kept.</param>
+    /// <param name="kept">What <see cref="Read"/> found there.</param>
     /// <param name="lineage">The uuid as which the flock is sealed; 0 where it is not, or not yet again.</param>
     /// <param name="remembered">The operator's orders that the flock's machine has on disk.</param>
-    /// <param name="operatorKey">Whose signature counts; empty where the flock has no operator.</param>
-    /// <param name="signer">Checks it.</param>
+    /// <param name="signer">Checks signatures.</param>
     /// <param name="desk">Takes the operator's orders.</param>
     /// <param name="peers">The way to other nodes.</param>
     /// <param name="view">Who these are.</param>
     /// <param name="board">Where the rules are put up.</param>
     /// <param name="clock">The machine's clock.</param>
     /// <param name="loggers">Takes category <c>Crux.Trust</c>.</param>
-    /// <exception cref="GroupStoreException">What the store has is damaged, or is not signed by the flock's operator; the message says what to do.</exception>
     public TrustDriver(
-        IGroupStore store, Id128 lineage, IReadOnlyList<OperatorOrder> remembered, ReadOnlyMemory<byte> operatorKey, INodeSigner signer, IOrderDesk desk, IPeers peers, IGroupView view,
+        IGroupStore store, SignedRules? kept, Id128 lineage, IReadOnlyList<OperatorOrder> remembered, INodeSigner signer, IOrderDesk desk, IPeers peers, IGroupView view,
         RuleBoard board, MonotonicClock clock, ILoggerFactory loggers)
     {
         (_store, _desk, _peers, _view, Board, _clock) = (store, desk, peers, view, board, clock);
         _reporter = new TrustReporter(loggers);
-        _machine = new TrustMachine(Open(store, operatorKey, signer), signer, BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)));
+        _machine = new TrustMachine(kept, signer, BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)));
         _loop = new MachineLoop(clock, Tick, () => Instant.Min(_machine.NextDeadline, _writeDue));
         // The power may have gone after the node was taken into another flock, and what the disk has is of the one before.
         if (lineage != 0)
@@ -80,6 +79,26 @@ public sealed class TrustDriver : IAsyncDisposable
 
     /// <summary>Ends when the driver stops; faults where an invariant broke, which should stop the host.</summary>
     public Task Completion => _loop.Completion;
+
+    /// <summary>The rules that a store has; null where it has none.</summary>
+    /// <param name="store">Where rules are kept.</param>
+    /// <param name="operatorKey">Whose signature counts; empty where the flock has no operator.</param>
+    /// <param name="signer">Checks it.</param>
+    /// <exception cref="GroupStoreException">What the store has is damaged, or is not signed by the flock's operator; the message says what to do.</exception>
+    public static SignedRules? Read(IGroupStore store, ReadOnlyMemory<byte> operatorKey, INodeSigner signer)
+    {
+        if (store.Read(StoreKey) is not { } kept)
+            return null;
+        if (!SignedRules.TryRead(kept.Span, out var rules))
+            throw new GroupStoreException("The rules on this node's disk are of another version of fulcrum. Start the version that wrote them.");
+        // Whether a further operator might give it was judged when it came, and it stands though that one is none any more.
+        if (!rules.Order.IsSignedUnder(operatorKey.Span, signer))
+        {
+            throw new GroupStoreException(
+                "The rules on this node's disk are not signed by the operator that the flock file names: one of the two was replaced. Put back the flock file that belongs to this node's state, or give the node an empty state directory.");
+        }
+        return rules;
+    }
 
     /// <summary>Starts the loop.</summary>
     public void Start() => _loop.Start();
@@ -164,21 +183,6 @@ public sealed class TrustDriver : IAsyncDisposable
         // who said it has gone.
         await _loop.PostAsync(now => Step(() => _machine.Learn(now, rules.Order, _outbox)), CancellationToken.None);
         return null;
-    }
-
-    private static SignedRules? Open(IGroupStore store, ReadOnlyMemory<byte> operatorKey, INodeSigner signer)
-    {
-        if (store.Read(StoreKey) is not { } kept)
-            return null;
-        if (!SignedRules.TryRead(kept.Span, out var rules))
-            throw new GroupStoreException("The rules on this node's disk are of another version of fulcrum. Start the version that wrote them.");
-        // Whether a further operator might give it was judged when it came, and it stands though that one is none any more.
-        if (!rules.Order.IsSignedUnder(operatorKey.Span, signer))
-        {
-            throw new GroupStoreException(
-                "The rules on this node's disk are not signed by the operator that the flock file names: one of the two was replaced. Put back the flock file that belongs to this node's state, or give the node an empty state directory.");
-        }
-        return rules;
     }
 
     private void Tick(Instant now)

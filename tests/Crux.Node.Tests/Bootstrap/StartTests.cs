@@ -1,8 +1,10 @@
 using System.Net.Sockets;
 using Crux.Node.Bootstrap;
 using Crux.Node.Confab;
+using Crux.Node.Groups;
 using Crux.Node.Tests.Flock;
 using Crux.Services.Operator;
+using Crux.Services.Trust;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Crux.Node.Tests.Bootstrap;
@@ -33,7 +35,9 @@ public sealed class StartTests : IAsyncDisposable
         NodeParts? parts = null;
         var alone = NodeSteps.List(() => parts!).Single(step => step.Name == name);
         var sequence = new BootSequence([alone], clock, new BootReporter(NullLogger.Instance, events));
-        parts = await NodeParts.OpenAsync(_flock.Options(1), KernelNetwork.Instance, sequence.Report, events, levels, clock, NullLoggerFactory.Instance);
+        var options = _flock.Options(1);
+        await using var core = await NodeCore.OpenAsync(options, KernelNetwork.Instance, events, clock, NullLoggerFactory.Instance);
+        parts = new NodeParts(core, options, KernelNetwork.Instance, sequence.Report, events, levels, clock, NullLoggerFactory.Instance);
         try
         {
             await sequence.StartAsync(Cancel);
@@ -155,13 +159,55 @@ public sealed class StartTests : IAsyncDisposable
         await _flock.Node(1).StartAsync(Cancel);
     }
 
+    [Fact]
+    public async Task A_part_that_breaks_while_it_is_made_ends_the_flock_too_and_gives_everything_back()
+    {
+        using var logs = new CollectedLogs { Asked = category => ArgumentOutOfRangeException.ThrowIfEqual(category, "Crux.Reeve") };
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => _flock.Node(_flock.Options(1), logs).StartAsync(Cancel));
+        Assert.Contains(logs.Lines, line => line.Contains("said goodbye", StringComparison.Ordinal));
+        await _flock.Node(1).StartAsync(Cancel);
+    }
+
+    [Fact]
+    public async Task A_node_that_was_stopped_before_its_start_takes_nothing()
+    {
+        var node = _flock.Node(1);
+        await node.StopAsync(Cancel);
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => node.StartAsync(Cancel));
+        await _flock.Node(1).StartAsync(Cancel);
+    }
+
+    [Fact]
+    public async Task A_node_that_is_aborted_while_its_parts_are_made_says_no_goodbye_and_gives_everything_back()
+    {
+        CruxNode? node = null;
+        Task? aborting = null;
+        using var logs = new CollectedLogs { Asked = category => aborting ??= category == "Crux.Reeve" ? node!.AbortAsync() : null };
+        node = _flock.Node(_flock.Options(1), logs);
+        await node.StartAsync(Cancel);
+        await aborting!;
+        Assert.Contains(logs.Lines, line => line.Contains("without a goodbye", StringComparison.Ordinal));
+        await _flock.Node(1).StartAsync(Cancel);
+    }
+
+    [Fact]
+    public async Task Damaged_rules_refuse_a_start_before_the_flock_is_looked_for()
+    {
+        var options = _flock.Options(1);
+        FileGroupStore.Open(options.StateDirectory, new BlocId(options.Bloc), options.Flock).Write(TrustDriver.StoreKey, "no rules"u8);
+        await Refused(options, "The rules on this node's disk");
+    }
+
     public ValueTask DisposeAsync() => _flock.DisposeAsync();
 
     private static NodeParts NotAsked() => throw new InvalidOperationException("A list of steps starts nothing.");
 
     private async Task Refused(CruxNodeOptions options, params string[] words)
     {
-        var refused = await Assert.ThrowsAsync<NodeStartException>(() => _flock.Node(options).StartAsync(Cancel));
+        using var logs = new CollectedLogs();
+        var refused = await Assert.ThrowsAsync<NodeStartException>(() => _flock.Node(options, logs).StartAsync(Cancel));
         Assert.All(words, word => Assert.Contains(word, refused.Message, StringComparison.Ordinal));
+        // It is started again every two seconds, and would come and go as often.
+        Assert.DoesNotContain(logs.Lines, line => line.Contains("looks for its flock", StringComparison.Ordinal));
     }
 }

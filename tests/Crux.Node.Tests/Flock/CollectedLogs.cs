@@ -10,7 +10,14 @@ internal sealed class CollectedLogs : ILoggerFactory, ILogger
 
     public IReadOnlyCollection<string> Lines => _lines;
 
-    public ILogger CreateLogger(string categoryName) => this;
+    /// <summary>Called with the category by whoever asks for a logger: a test can hold a part up there, or break it, while it is made.</summary>
+    public Action<string>? Asked { get; init; }
+
+    public ILogger CreateLogger(string categoryName)
+    {
+        Asked?.Invoke(categoryName);
+        return this;
+    }
 
     public void AddProvider(ILoggerProvider provider)
     {

@@ -1,6 +1,7 @@
 using Crux.Machines.Trust;
 using Crux.Node.Groups;
 using Crux.Node.Security;
+using Crux.Node.Tests.Flock;
 using Grpc.Core;
 
 namespace Crux.Node.Tests.Groups;
@@ -39,6 +40,35 @@ public sealed class RuleSpreadTests : IAsyncDisposable
         foreach (var node in nodes.Append(late))
             await UntilAsync(node, 4);
         Assert.Equal(10_001, (await Of(late).RulesAsync()).Rules.Length);
+    }
+
+    [Fact]
+    public async Task A_node_is_a_member_before_its_parts_are_made_and_they_learn_what_was_ordered_meanwhile()
+    {
+        FlockFile.Create(_key.PublicKey).Write(_flock.Directory["ours.flock"]);
+        var nodes = await StartAsync(1, 2);
+        await Of(nodes[0]).SealAsync();
+        var goOn = new TaskCompletionSource();
+        using var logs = new CollectedLogs { Asked = category => (category == "Crux.Reeve" ? goOn.Task : Task.CompletedTask).Wait(Cancel) };
+        var slow = _flock.Node(_flock.Options(3, _flock.Directory["ours.flock"]), logs);
+
+        var starting = Task.Factory.StartNew(() => slow.StartAsync(Cancel), Cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
+        try
+        {
+            await Eventually.True(() => nodes[0].View.Current.Members.Length == 3, "the slow node to be a member");
+            await Of(nodes[0]).ChangeAsync([Lawmaker.Allow("web", "galumph2")]);
+            await Eventually.True(() => logs.Lines.Any(line => line.EndsWith("Rules, was taken.", StringComparison.Ordinal)), "its flock to take the order");
+            Assert.False(slow.IsOpen);
+        }
+        finally
+        {
+            goOn.SetResult();
+            await starting;
+        }
+
+        await UntilAsync(slow, 1);
+        await Eventually.True(async () => (await Of(slow).AuditAsync()).Contains("Rules"), "the order in its record");
+        await LoopbackFlock.Whole([.. nodes, slow]);
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class TrustDriverTests
         var desk = new HeldDesk(root);
         var self = Members.Of("node1", key);
         await using var driver = new TrustDriver(
-            new MemoryGroupStore(), 0, [], root.PublicKey, root, desk, new NoPeers(), new StaticView(self.Id, self), new RuleBoard(), MonotonicClock.System, NullLoggerFactory.Instance);
+            new MemoryGroupStore(), kept: null, 0, [], root, desk, new NoPeers(), new StaticView(self.Id, self), new RuleBoard(), MonotonicClock.System, NullLoggerFactory.Instance);
         driver.Start();
 
         var first = PlaceAsync(1, "web");
