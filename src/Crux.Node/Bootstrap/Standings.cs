@@ -25,7 +25,7 @@ internal static class Standings
         }
     }
 
-    /// <summary>Idle where another node leads; where this one does, done once the steward has heard every reeve.</summary>
+    /// <summary>Idle where another node leads; where this one does, done once it is elected and the steward has heard every reeve.</summary>
     public static IAsyncEnumerable<Standing> OfSteward(IGroupView view, StewardDriver steward, CancellationToken cancellation) =>
         OnEach(
             [token => Each(view.WatchAsync(token)), token => Each(steward.WatchAsync(token))],
@@ -36,6 +36,8 @@ internal static class Standings
                     return Standing.Waiting("a leader");
                 if (snapshot.Leader != snapshot.Self)
                     return Standing.Idle;
+                if (snapshot.Grade != LeaderGrade.Fenced)
+                    return Standing.Waiting("an election by most of the voters; this node leads only provisionally");
                 return status.Phase == StewardPhase.Ready
                     ? Standing.Done
                     : Standing.Waiting($"the nodes to tell what they have; {status.Heard} of {Math.Max(status.Expected, snapshot.Size)} so far");

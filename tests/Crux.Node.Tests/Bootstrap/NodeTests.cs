@@ -37,6 +37,19 @@ public sealed class NodeTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_survivor_of_two_says_that_its_steward_waits_for_an_election()
+    {
+        var nodes = await _flock.StartAsync(2);
+        var survivor = nodes.Single(node => node.Id != node.View.Current.Leader);
+
+        await nodes.Single(node => node != survivor).AbortAsync();
+
+        await Eventually.True(
+            () => survivor.Boot.Current.Single(step => step.Name == "steward").WaitsFor.StartsWith("an election", StringComparison.Ordinal),
+            "the steward's step to name what it lacks");
+    }
+
+    [Fact]
     public async Task Nodes_whose_ranges_hold_nobody_meet_through_one_contact()
     {
         var contact = _flock.AddressOf(1).ToString();
