@@ -38,6 +38,8 @@ internal static class Targets
         Of("80 % inbound loss on 1 %: comebacks of one of them", "sick-deaf", 20, Counts.Worst, 1, "", run => run.Comebacks),
         Of("flip-flop on 1 %: comebacks of one of them", "sick-flip-flop", 20, Counts.Worst, 1, "", run => run.Comebacks),
         Of("healthy nodes evicted meanwhile", "sick-flip-flop", 20, Counts.Sum, 0, "", run => run.EvictionsFalse),
+        Of("80 % outbound loss on 1 %: removed, 1k", "sick-mute", 20, Counts.Worst, 60, "s", run => Awaited(run, "removed")),
+        Of("80 % outbound loss on 1 %: comebacks of one of them", "sick-mute", 20, Counts.Worst, 1, "", run => run.Comebacks),
         FencedChange(0.01, 7), FencedChange(0.3, 12),
         .. CutOff(0.01), .. CutOff(0.3),
         Of("a leader crashes: all follow another, 100 nodes", "leader-crash", 100, Counts.P99, 7, "s", run => Awaited(run, "successor")),

@@ -54,24 +54,27 @@ public sealed class DoctorSignTests
         await SaysAsync(asker, copy.Host.Address.ToString(), "member", stopping);
     }
 
-    [Fact]
-    public async Task A_node_that_hears_badly_says_that_it_was_evicted_until_it_hears_well()
+    [Theory]
+    [InlineData("input", "evicted this node: it did not answer")]
+    [InlineData("output", "evicted this node: most of what it sends is lost")]
+    public async Task A_node_that_loses_most_on_one_way_says_that_it_was_evicted_until_it_is_well(string way, string why)
     {
         var stopping = TestContext.Current.CancellationToken;
         await using var flock = await LabFlock.CreateAsync(6, stopping);
         foreach (var node in flock.Nodes)
             node.Start();
         await flock.WhenWholeAsync(flock.Nodes, LabFlock.Patience, stopping);
-        var deaf = flock.Nodes[^1];
-        await RulesAsync(deaf, "nft add table inet f && nft add chain inet f i '{ type filter hook input priority 0; }' && nft add rule inet f i udp dport 23123 numgen random mod 100 '<' 85 drop", stopping);
+        var sick = flock.Nodes[^1];
+        await RulesAsync(sick, $"nft add table inet f && nft add chain inet f i '{{ type filter hook {way} priority 0; }}' && nft add rule inet f i udp dport 23123 numgen random mod 100 '<' 85 drop", stopping);
 
-        await SaysAsync(deaf, "", "evicted", stopping);
-        var evicted = await deaf.StatusAsync();
+        // Chance decides when its trial begins, and observers that lag on a busy machine put it off.
+        await SaysAsync(sick, "", "evicted", stopping, 3 * LabFlock.Patience);
+        var evicted = await sick.StatusAsync();
         Assert.True(evicted!.Outside, evicted.ToString());
-        Assert.Contains(evicted.Warnings, warning => warning.Contains("evicted this node", StringComparison.Ordinal));
+        Assert.Contains(evicted.Warnings, warning => warning.Contains(why, StringComparison.Ordinal));
 
-        await RulesAsync(deaf, "nft delete table inet f", stopping);
-        await SaysAsync(deaf, "", "members", stopping);
+        await RulesAsync(sick, "nft delete table inet f", stopping);
+        await SaysAsync(sick, "", "members", stopping);
         await flock.WhenWholeAsync(flock.Nodes, LabFlock.Patience, stopping);
     }
 
@@ -125,7 +128,7 @@ public sealed class DoctorSignTests
         Assert.True(await run.WaitForExitAsync(LabFlock.Patience, stopping) == 0, run.Story);
     }
 
-    private static Task<TimeSpan> SaysAsync(FulcrumHost node, string address, string code, CancellationToken stopping) => Eventually.HoldsAsync(LabFlock.Patience, async () =>
+    private static Task<TimeSpan> SaysAsync(FulcrumHost node, string address, string code, CancellationToken stopping, TimeSpan? patience = null) => Eventually.HoldsAsync(patience ?? LabFlock.Patience, async () =>
     {
         var run = node.Crux(["doctor", .. (address.Length == 0 ? Array.Empty<string>() : [address]), "--json", "--timeout", "10s"]);
         await run.WaitForExitAsync(LabFlock.Patience, stopping);

@@ -140,6 +140,9 @@ internal sealed class FlockState
     /// <summary>While it lies ahead, this node hears little of what it should: others that seem silent may not be.</summary>
     public Instant HearsPoorlyUntil { get; set; }
 
+    /// <summary>When a member last said that most answers of this node are lost; null where none did.</summary>
+    public Instant? CalledMuteAt { get; set; }
+
     /// <summary>While it lies ahead, this node has seen the network split: members beyond it that others call unreachable are so.</summary>
     public Instant PartedUntil { get; set; }
 

@@ -31,7 +31,7 @@ internal static class Doctor
         {
             yield return new("evicted", true, evicted,
                 "Wait that long: the more often it was evicted of late, the longer, and a restart begins a long wait anew. "
-                + "If it takes longer than that, or happens again, datagrams are lost on their way to it: look at its cable and switch port, its firewall, and its load.");
+                + "If it takes longer than that, or happens again, datagrams are lost on their way to it or from it: look at its cable and switch port, its firewall, and its load.");
         }
         foreach (var problem in standing.NotWritten)
             yield return new("not-written", true, problem, "Make room on that disk ('df'), or mend what is named; it is tried again every few seconds. Until then this node can't take new keys or vote.");

@@ -49,7 +49,8 @@ public sealed class ConditionStories
 
         flock.Filter = (from, _, _) => from != mute || random.NextDouble() >= 0.9;
         flock.Run(TimeSpan.FromMinutes(1));
-        Assert.InRange(Of(flock, mute).Doubted, 30, 60);
+        // Nearly one a second, until it was evicted.
+        Assert.InRange(Of(flock, mute).Doubted, 5, 15);
 
         flock.Filter = null;
         flock.Run(TimeSpan.FromMinutes(2));

@@ -9,7 +9,7 @@ internal sealed class Asked(int room)
     private readonly uint[] _numbers = new uint[room];
     private readonly NetAddress[] _who = new NetAddress[room];
 
-    // 0 where nothing is under way.
+    // 0 where nothing is under way; negative where another of that turn was answered.
     private readonly long[] _turns = new long[room];
     private int _place;
 
@@ -20,17 +20,20 @@ internal sealed class Asked(int room)
         _place = (_place + 1) % room;
     }
 
-    /// <summary>In which turn a member was asked under this number; null where it was not, or where that turn is forgotten.</summary>
-    public long? TurnOf(NetAddress who, uint number)
+    /// <summary>Takes an answer, and tells whether it is the first of its turn; false where the member was not asked under this number, or too long ago.</summary>
+    public bool TryAnswer(NetAddress who, uint number, out bool isFirst)
     {
+        isFirst = false;
         for (var place = _numbers.AsSpan().LastIndexOf(number); place >= 0; place = _numbers.AsSpan(0, place).LastIndexOf(number))
         {
-            if (_turns[place] != 0 && _who[place] == who)
-                return _turns[place];
+            var turn = _turns[place];
+            if (turn == 0 || _who[place] != who)
+                continue;
+            (_turns[place], isFirst) = (0, turn > 0);
+            if (isFirst)
+                _turns.AsSpan().Replace(turn, -turn);
+            return true;
         }
-        return null;
+        return false;
     }
-
-    /// <summary>Forgets all questions of a turn.</summary>
-    public void Forget(long turn) => _turns.AsSpan().Replace(turn, 0);
 }

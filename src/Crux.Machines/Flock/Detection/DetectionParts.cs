@@ -13,6 +13,7 @@ internal sealed class DetectionParts
     private readonly Observers _observers;
     private readonly LossMeter _loss;
     private readonly Laggards _laggards;
+    private readonly Beats _beats;
     private LineTests? _lines;
     private Suspicions? _suspicions;
 
@@ -31,6 +32,7 @@ internal sealed class DetectionParts
         Jury = new Jury(state, alarms, observers, Verdicts, inquest, survey, census);
         _laggards = new Laggards(state);
         Detector = new Detector(state, _questions, alarms, observers, _loss, ears, hearing, test, Pulse, inquest, survey, Jury, _laggards);
+        _beats = new Beats(state, observers, _loss, hearing, _laggards);
     }
 
     public Detector Detector { get; }
@@ -53,7 +55,8 @@ internal sealed class DetectionParts
         var (number, hearing) = (reader.UInt16(), reader.Byte());
         if (reader.Failed)
             return false;
-        Detector.OnBeat(sender, number, hearing);
+        if (_beats.Take(sender, number, hearing))
+            Detector.OnSickBeat(sender);
         return true;
     }
 
@@ -75,18 +78,27 @@ internal sealed class DetectionParts
                 _questions.OnProbe(sender, ref reader);
                 return !reader.Failed;
             case MessageKind.Doubt:
-                var doubt = Questions.ReadDoubt(ref reader);
-                if (reader.Failed)
-                    return false;
-                if (doubt.Subject == _state.Self.Address)
-                    (_suspicions ??= new()).Add(_state.Now);
-                Detector.OnDoubt(doubt.Subject, doubt.Incarnation, doubt.IsTrial);
-                return true;
+                return OnDoubt(ref reader);
             case MessageKind.Alarm:
                 return OnAlarm(sender, ref reader);
             default:
                 return Verdicts.OnVerdicts(sender, ref reader);
         }
+    }
+
+    private bool OnDoubt(ref WireReader reader)
+    {
+        var (subject, incarnation, form) = Questions.ReadDoubt(ref reader);
+        if (reader.Failed)
+            return false;
+        if (subject == _state.Self.Address)
+        {
+            (_suspicions ??= new()).Add(_state.Now);
+            if (form == DoubtForm.Mute)
+                _state.CalledMuteAt = _state.Now;
+        }
+        Detector.OnDoubt(subject, incarnation, isTrial: form == DoubtForm.Tried);
+        return true;
     }
 
     private bool OnAlarm(Slot sender, ref WireReader reader)

@@ -106,19 +106,10 @@ internal sealed class Detector
             _ears.Close();
     }
 
-    /// <summary>A beat: its number, and how well its sender hears.</summary>
-    public void OnBeat(Slot from, ushort number, byte hearing)
+    /// <summary>A beat came by which its sender seems sick.</summary>
+    public void OnSickBeat(Slot from)
     {
-        if (from.BeatHeard != 0)
-            _loss.Heard((ushort)(number - from.BeatHeard));
-        // One bit more than the number has: 0 is for none yet.
-        from.BeatHeard = 0x1_0000u | number;
-        _hearing.Heard(from);
-        if (hearing is Hearing.Lags or Hearing.JudgesNobody)
-            _laggards.Add(from.Address);
-        if (hearing == Hearing.JudgesNobody && _observers.IsSmall)
-            _observers.Abstainers.Add(from.Address);
-        if (!Hearing.SaysPoor(hearing) || !_state.Judges || from.Rank >= Observers.BeatObservers || _state.Now < from.TrustedUntil)
+        if (!_state.Judges || _state.Now < from.TrustedUntil)
             return;
         // Those who get no beats of it doubt it over and over, and this beat would end that each time: it must become a trial instead.
         var doubt = Begin(from, isTrial: true);
@@ -197,6 +188,8 @@ internal sealed class Detector
         _alarms.AddOwn(doubt.Alarm, since + _jury.CutTime);
         // Each time all that watch the subject ask it, and for a moment no view is settled.
         doubt.NextTelling = _state.Now + (doubt.IsVain(_state.Now) ? AlarmBook.Life * 0.8 : Questions.TellingPeriod(doubt.Tellings++));
+        if (doubt.Trial is { SeemsMute: true })
+            _questions.CallMute(subject);
         if (!doubt.Alarm.Signature.IsEmpty)
             _questions.TellAlarm(doubt.Alarm, _state.Now - since);
     }
@@ -298,7 +291,7 @@ internal sealed class Detector
             TellAgain(doubt);
         if (!doubt.IsAsked || _inquest.IsOpen)
             return;
-        if (doubt.IsSilent(_state.Now, _ears, _state.Pace) || doubt.Trial?.IsDeaf() == true)
+        if (doubt.IsSilent(_state.Now, _ears, _state.Pace) || doubt.Trial?.Finding is TrialFinding.Deaf or TrialFinding.Mute)
             RaiseAlarm(doubt);
         else if (doubt.Trial is { } trial)
             EndIfDecided(doubt, trial);
@@ -330,7 +323,7 @@ internal sealed class Detector
 
     private void EndIfDecided(Doubt doubt, Trial trial)
     {
-        if (trial.IsDeaf() is not null || _state.Now - doubt.StartedAt >= Trial.MaxLength)
+        if (trial.Finding == TrialFinding.Cleared || _state.Now - doubt.StartedAt >= Trial.MaxLength)
             End(doubt);
     }
 
@@ -388,6 +381,9 @@ internal sealed class Detector
     private void End(Doubt doubt)
     {
         Remove(doubt);
+        // Others learn it by a handshake, which this one hardly gets through: it would take all for dead that no longer answer it.
+        if (doubt is { Trial.SeemsMute: true, Subject.Record.Status: RecordStatus.Evicted })
+            _questions.TellEviction(doubt.Subject.Record);
         if (!doubt.IsCurrent)
             return;
         doubt.Subject.TrustedUntil = _state.Now + (doubt.IsTrial ? TrialRest : TimeSpan.Zero);

@@ -23,7 +23,7 @@ internal sealed class Doubt(Slot subject, Instant now)
     /// <summary>From when on the time to its eviction is counted.</summary>
     public Instant? SilentSince { get; set; }
 
-    /// <summary>Set where it speaks, but seems not to hear: only its answers count.</summary>
+    /// <summary>Set where it speaks, but seems not to hear or hardly gets through: only its answers count.</summary>
     public Trial? Trial { get; private set; }
 
     public bool IsTrial => Trial is not null;
@@ -82,7 +82,7 @@ internal sealed class Doubt(Slot subject, Instant now)
     public void OnAnswer(uint number, ushort heard, Instant at, Ears ears)
     {
         if (number - _firstNumber < Subject.ProbesSent - _firstNumber)
-            Trial?.OnAnswer(number, heard, at, ears.Heard);
+            Trial?.OnAnswer(number, heard, at, ears.Heard, ears.Echo);
     }
 
     /// <summary>It was asked for long enough, while this node could hear; or for so long that its own ears can't have been the cause.</summary>

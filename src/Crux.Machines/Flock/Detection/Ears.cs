@@ -39,6 +39,9 @@ internal sealed class Ears(FlockState state, Questions questions, LossMeter loss
     /// <summary>Turns in which somebody answered, all told; a stretched one counts for as many as it is long.</summary>
     public long Heard { get; private set; }
 
+    /// <summary>The same probe by probe.</summary>
+    public Echo Echo { get; private set; }
+
     /// <summary>Probes to one member in each turn: as many as long as anybody asks, so that all times weigh alike.</summary>
     public int ProbesAtOnce { get; private set; } = 1;
 
@@ -90,6 +93,8 @@ internal sealed class Ears(FlockState state, Questions questions, LossMeter loss
         Discharge(isInDoubt);
         for (var i = _controls.Count; i < MaxControls; i++)
             Enlist(isInDoubt);
+        if (_controls.Count == 0)
+            Echo = Echo with { Unasked = Echo.Unasked + ProbesAtOnce };
         for (var i = 0; i < Math.Min(ProbesAtOnce, _controls.Count); i++)
             Ask((int)(_next++ % (uint)_controls.Count));
     }
@@ -104,13 +109,15 @@ internal sealed class Ears(FlockState state, Questions questions, LossMeter loss
     /// <summary>An answer to whatever this node asked.</summary>
     public void OnAck(Slot from, uint number)
     {
-        if (_asked?.TurnOf(from.Address, number) is not { } turn)
+        if (_asked is null || !_asked.TryAnswer(from.Address, number, out var isFirst))
+            return;
+        Echo = Echo with { Answered = Echo.Answered + 1 };
+        // A turn counts once, whoever else answers.
+        if (!isFirst)
             return;
         if (_controls.FindIndex(control => control.Who == from.Address) is >= 0 and var place)
             _controls[place] = _controls[place] with { Vain = 0 };
         Heard += state.Pace.Stretch;
-        // A turn counts once, whoever else answers.
-        _asked.Forget(turn);
     }
 
     private void Ask(int place)
@@ -119,6 +126,7 @@ internal sealed class Ears(FlockState state, Questions questions, LossMeter loss
         if (state.View.FindLive(control.Who) is not { } slot)
             return;
         (_asked ??= new Asked(MaxAsked)).Add(control.Who, questions.Probe(slot), _turn);
+        Echo = Echo with { Asked = Echo.Asked + 1 };
         _controls[place] = control with { Vain = control.Vain + 1 };
     }
 

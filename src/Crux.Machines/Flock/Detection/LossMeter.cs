@@ -39,6 +39,9 @@ internal sealed class LossMeter(FlockOptions options)
     /// <summary>The same as it was counted, 0 to 1, for people: and so only of enough beats that a few don't look like many.</summary>
     public double Counted => _expected < HalfLifeBeats / 2 ? 0 : 1 - (_heard / _expected);
 
+    /// <summary>The chance that the next is lost, by Laplace's rule of succession: never 0, and a half while nothing is known.</summary>
+    public double Usual => (_expected - _heard + 1) / (_expected + 2);
+
     /// <summary>Probes to one member in each turn of asking.</summary>
     public int ProbesAtOnce => ProbesFor(ChanceOfNoAnswer, MaxProbesAtOnce);
 

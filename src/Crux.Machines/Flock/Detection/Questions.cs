@@ -17,8 +17,6 @@ internal sealed class Questions(FlockState state, Mail mail, Observers observers
     /// <inheritdoc cref="QuickPeriod"/>
     public const int QuickTellings = 3;
 
-    private const byte TrialForm = 1;
-
     public static TimeSpan TellingPeriod(int tellings) => tellings < QuickTellings ? QuickPeriod : SlowPeriod;
 
     /// <summary>Asks a member for a sign; returns the number that its answer bears.</summary>
@@ -40,17 +38,14 @@ internal sealed class Questions(FlockState state, Mail mail, Observers observers
 
     public void TellDoubt(Doubt doubt)
     {
-        var message = mail.Write(MessageKind.Doubt);
-        message.Address(doubt.Record.Address);
-        message.UInt32(doubt.Record.Incarnation);
-        message.Byte(doubt.IsTrial ? TrialForm : (byte)0);
+        var message = WriteDoubt(doubt.Record, doubt.IsTrial ? DoubtForm.Tried : DoubtForm.Silent);
         // The subject first: it may refute before anybody else has looked.
         mail.Send(doubt.Subject, message);
         ToObservers(doubt.Record, message);
     }
 
-    public static (NetAddress Subject, uint Incarnation, bool IsTrial) ReadDoubt(ref WireReader reader) =>
-        (reader.Address(), reader.UInt32(), reader.Byte() == TrialForm);
+    public static (NetAddress Subject, uint Incarnation, DoubtForm Form) ReadDoubt(ref WireReader reader) =>
+        (reader.Address(), reader.UInt32(), (DoubtForm)reader.Byte());
 
     /// <summary>This node's alarm, to all others that watch the subject.</summary>
     public void TellAlarm(Alarm alarm, TimeSpan asked)
@@ -72,6 +67,26 @@ internal sealed class Questions(FlockState state, Mail mail, Observers observers
         var signature = reader.Take(INodeSigner.SignatureBytes);
         view.TryGet(address, out var subject);
         return (new Alarm(address, incarnation, subject.Salt, from.Address) { Signature = signature.ToArray() }, TimeSpan.FromMilliseconds(asked));
+    }
+
+    /// <summary>Tells a member that most of its answers are lost: it hears well, and would take its eviction for a mistake.</summary>
+    public void CallMute(MemberRecord subject) => mail.Send(subject, WriteDoubt(subject, DoubtForm.Mute));
+
+    /// <summary>Tells a former member that it was evicted.</summary>
+    public void TellEviction(MemberRecord evicted)
+    {
+        var message = mail.Write(MessageKind.Gossip);
+        GossipCodec.WriteAlone(ref message, evicted);
+        mail.Send(evicted, message);
+    }
+
+    private WireWriter WriteDoubt(MemberRecord subject, DoubtForm form)
+    {
+        var message = mail.Write(MessageKind.Doubt);
+        message.Address(subject.Address);
+        message.UInt32(subject.Incarnation);
+        message.Byte((byte)form);
+        return message;
     }
 
     private void ToObservers(MemberRecord subject, scoped in WireWriter message)

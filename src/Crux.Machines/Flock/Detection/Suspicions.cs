@@ -1,6 +1,6 @@
 namespace Crux.Machines.Flock.Detection;
 
-/// <summary>When others said that they doubt this node: the one sign that it has unasked of loss on its way out. For its operator: nothing is decided by it.</summary>
+/// <summary>When others said that they doubt this node: a sign of loss on its way out, short of an alarm. For its operator: nothing is decided by it.</summary>
 internal sealed class Suspicions
 {
     /// <summary>For so long one is counted.</summary>

@@ -1,8 +1,8 @@
 namespace Crux.Machines.Flock.Detection;
 
 /// <summary>
-/// What a member hears that speaks: with each answer it tells how many probes have come. So the loss on the way there is known
-/// whatever was lost on the way back.
+/// What is lost to and from a member that is not silent. With each answer it tells how many probes have come: so the loss on the way there is known,
+/// and how many answers it has sent.
 /// </summary>
 /// <param name="each">The time that each probe stands for: a turn, shared among its probes.</param>
 internal sealed class Trial(TimeSpan each)
@@ -14,19 +14,23 @@ internal sealed class Trial(TimeSpan each)
     public static readonly TimeSpan MaxLength = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Who missed so much of it is deaf: half as much again as one that is well may miss, which 80 % loss takes 3 s for. Of a longer span it is
+    /// Who missed so much of it, on either way, is sick: half as much again as one that is well may miss, which 80 % loss takes 3 s for. Of a longer span it is
     /// the same part.
     /// </summary>
     public static readonly TimeSpan MostMissed = TimeSpan.FromSeconds(2.4);
 
-    /// <summary>From this part of <see cref="EarlyProbes"/> on it hears well, and need not be asked for longer.</summary>
+    /// <summary>From this part of <see cref="EarlyProbes"/> on, each way, it is well, and need not be asked for longer.</summary>
     public const double Well = 0.5;
 
     /// <inheritdoc cref="Well"/>
     public const int EarlyProbes = 40;
 
-    private (uint Number, ushort Heard, Instant At)? _first;
-    private (uint Number, ushort Heard, Instant At) _last;
+    /// <summary>Where the controls answer no more than this part, nobody is found deaf: probes may be lost as they leave this node. 40 % loss each way leaves 36 %.</summary>
+    public const double LeastEcho = 0.3;
+
+    private Answer? _first;
+    private Answer _last;
+    private uint _answers;
 
     /// <summary>When it last answered.</summary>
     public Instant? AnsweredAt => _first is null ? null : _last.At;
@@ -34,35 +38,48 @@ internal sealed class Trial(TimeSpan each)
     /// <summary>How many turns this node had heard when it did.</summary>
     public long EarsAt { get; private set; }
 
+    public TrialFinding Finding
+    {
+        get
+        {
+            if (_first is not { } first)
+                return TrialFinding.Open;
+            var span = _last.At - first.At;
+            if (IsTooMuch(Probes - Heard, span) && Controls.Part is null or > LeastEcho)
+                return TrialFinding.Deaf;
+            if (IsTooMuch(Missing, span))
+                return TrialFinding.Mute;
+            var isPlainlyWell = Probes >= EarlyProbes && Heard >= Well * Probes && !SeemsMute;
+            return isPlainlyWell || span >= Length ? TrialFinding.Cleared : TrialFinding.Open;
+        }
+    }
+
+    /// <summary>So many of its answers are missing that it is not cleared early.</summary>
+    public bool SeemsMute => Probes >= EarlyProbes && Missing > (1 - Well) * Probes;
+
+    // Answers lost on the way back, had every probe arrived; but as large a part as the controls left unanswered may have been lost at this node's door.
+    private double Missing => Heard == 0 ? 0 : Probes * (Controls.LeastPart - ((double)_answers / Heard));
+
+    private Echo Controls => _first is { } first ? _last.Controls.Since(first.Controls) : default;
+
     private uint Probes => _first is { } first ? _last.Number - first.Number : 0;
 
     private uint Heard => _first is { } first ? (ushort)(_last.Heard - first.Heard) : 0u;
 
-    public void OnAnswer(uint number, ushort heard, Instant now, long ears)
+    public void OnAnswer(uint number, ushort heard, Instant now, long ears, Echo controls)
     {
         EarsAt = ears;
-        if (_first is null)
-            _first = (number, heard, now);
-        else if (number <= _last.Number)
+        _answers++;
+        if (_first is not null && number <= _last.Number)
             return;
-        _last = (number, heard, now);
-        // It has forgotten, and counts anew.
-        if (Heard > Probes)
-            _first = _last;
+        _last = new(number, heard, now, controls);
+        // The first; or it has forgotten, and counts anew.
+        if (_first is null || Heard > Probes)
+            (_first, _answers) = (_last, 0);
     }
 
-    /// <summary>Whether it is deaf; null while that is not known.</summary>
-    public bool? IsDeaf()
-    {
-        if (_first is not { } first)
-            return null;
-        var span = _last.At - first.At;
-        // Counted and not taken as a part of the span: while this node is deaf itself it asks seldom, and just then the subject may hear.
-        var missed = each * (Probes - Heard);
-        if (missed >= MostMissed && missed >= span * (MostMissed / Length))
-            return true;
-        if (span >= Length)
-            return false;
-        return Probes >= EarlyProbes && Heard >= Well * Probes ? false : null;
-    }
+    // Counted and not taken as a part of the span: while this node is deaf itself it asks seldom, and just then the subject may be well.
+    private bool IsTooMuch(double lost, TimeSpan span) => each * lost is var missed && missed >= MostMissed && missed >= span * (MostMissed / Length);
+
+    private readonly record struct Answer(uint Number, ushort Heard, Instant At, Echo Controls);
 }

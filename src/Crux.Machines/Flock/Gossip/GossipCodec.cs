@@ -1,5 +1,6 @@
 using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Election;
+using Crux.Machines.Flock.Membership;
 
 namespace Crux.Machines.Flock.Gossip;
 
@@ -31,5 +32,13 @@ internal static class GossipCodec
             message.Fail();
         for (; left > 0 && !message.Failed; left--)
             claims.Add(LeaderClaim.Read(ref message));
+    }
+
+    /// <summary>A whole message of one record, which is not passed on.</summary>
+    public static void WriteAlone(ref WireWriter message, MemberRecord record)
+    {
+        WriteHead(ref message, []);
+        var cursor = default(BlockCursor);
+        RecordSection.WriteOne(ref message, ref cursor, record, hops: 0);
     }
 }

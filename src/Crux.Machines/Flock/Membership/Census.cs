@@ -353,9 +353,7 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
             return;
         slot.ApproachDue = state.Now + TellPeriod;
         var message = mail.Write(MessageKind.Gossip);
-        GossipCodec.WriteHead(ref message, []);
-        var cursor = default(BlockCursor);
-        RecordSection.WriteOne(ref message, ref cursor, record, hops: 0);
+        GossipCodec.WriteAlone(ref message, record);
         mail.Send(slot, message);
     }
 }

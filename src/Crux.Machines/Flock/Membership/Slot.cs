@@ -1,3 +1,5 @@
+using Crux.Machines.Flock.Detection;
+
 namespace Crux.Machines.Flock.Membership;
 
 /// <summary>
@@ -72,6 +74,10 @@ internal sealed class Slot(MemberRecord record, Instant now)
 
     public uint BeatHeard { get; set; }
 
+    public Instant BeatHeardAt { get; set; }
+
+    public Dropouts Dropouts { get; set; }
+
     /// <summary>Probes sent to it, and probes that came from it.</summary>
     public uint ProbesSent { get; set; }
 
@@ -103,6 +109,7 @@ internal sealed class Slot(MemberRecord record, Instant now)
             Since = now;
             HeardAt = null;
             BeatHeard = 0;
+            Dropouts = default;
             Rank = NotObserved;
         }
         if (record.IsLive && isSameBoot && record.Incarnation > Record.Incarnation)

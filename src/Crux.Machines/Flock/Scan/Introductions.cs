@@ -139,7 +139,7 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
         Clones?.Meet(record);
         if (state.AsideFor is not null)
             return true;
-        if (!TakeHeld(from, held))
+        if (!TakeHeld(from, held, wasAsked: true))
             return true;
         // It knows this node: where nothing stands against its own record, which it just showed, nothing is missing.
         if (held.Record == state.Me.Record && sealTag == state.SealTag && Knows(record, from))
@@ -184,7 +184,7 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
             return false;
         if (!ReadSelf(from, salt, ref reader, out var theirs))
             return false;
-        if (!TakeHeld(from, held))
+        if (!TakeHeld(from, held, wasAsked: false))
             return true;
         var message = mail.Write(MessageKind.Welcome);
         message.Bytes(echo);
@@ -248,10 +248,10 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
     }
 
     // False where this node was evicted and is not to come back yet.
-    private bool TakeHeld(NetAddress from, (MemberRecord? Record, TimeSpan Proof) held)
+    private bool TakeHeld(NetAddress from, (MemberRecord? Record, TimeSpan Proof) held, bool wasAsked)
     {
         var mine = held.Record is { } record && record.Address == state.Self.Address ? held.Record : null;
-        if (Probation?.Holds(from, mine, held.Proof) == true)
+        if (Probation?.Holds(from, mine, held.Proof, wasAsked) == true)
             return false;
         if (mine is { } about)
             census.RefuteStranger(about);

@@ -80,10 +80,10 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
     public Instant Due => IsUnderWay ? _roundDue : Instant.Never;
 
     /// <summary>What a node, asked by hello or by its own wish, holds of this one's slot. True where the usual answer to it has to wait.</summary>
-    public bool Holds(NetAddress from, MemberRecord? held, TimeSpan proof)
+    public bool Holds(NetAddress from, MemberRecord? held, TimeSpan proof, bool wasAsked)
     {
         if (IsUnderWay)
-            Hear(from, held, proof);
+            Hear(from, held, proof, wasAsked);
         else if (held is { Status: RecordStatus.Evicted } verdict && proof > TimeSpan.Zero && verdict.Incarnation >= state.Me.Record.Incarnation && IsOneOfMine(from))
             Begin(verdict, from, proof);
         else if (held is { } word && IsWaryOf(word, from))
@@ -92,7 +92,7 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
     }
 
     /// <summary>
-    /// A member passes on something of this node. One that hears badly, or was out of late, is likely to have been evicted: it asks, as if it had been
+    /// A member passes on something of this node. One that hears badly, was called mute, or was out of late, is likely to have been evicted: it asks, as if it had been
     /// told so when it introduced itself, before it answers by a new life. True where it does.
     /// </summary>
     public bool AsksFirst(MemberRecord verdict, NetAddress from)
@@ -120,7 +120,10 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
     private bool IsAnsweredBadly => _answered * _asked.Count < Well * _sent * _words.Count;
 
     // Others remember that it was out, and want a long proof now; a life that it took without one would only be put off there, and then come in unproved.
-    private bool IsWary => state.Now < _waryUntil;
+    private bool IsWary => state.Now < _waryUntil || WasCalledMute;
+
+    // Such a node hears of its eviction at once, and is answered as badly as one that is deaf.
+    private bool WasCalledMute => state.Now - state.CalledMuteAt < GivesUpAfter;
 
     private bool IsNews(MemberRecord word) => word.IsSameBoot(state.Me.Record) && word.CompareTo(state.Me.Record) > 0;
 
@@ -179,13 +182,15 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
             _asked.Add(address);
     }
 
-    private void Hear(NetAddress from, MemberRecord? held, TimeSpan proof)
+    private void Hear(NetAddress from, MemberRecord? held, TimeSpan proof, bool wasAsked)
     {
         // Who knows nobody was told by a single one, which may be no member: whoever else is found has a say.
         if (!_asked.Contains(from) && (state.View.ReachableCount > 1 || _asked.Count == MaxAsked))
             return;
         Ask(from);
-        _answered++;
+        // Members call on one that is out by themselves, also while it rests: that makes up for no hello that was lost.
+        if (wasAsked && state.Now >= _provesFrom)
+            _answered++;
         (_answeredAt, _heardAt) = (state.Now, state.Now);
         _words[from] = held is { Status: RecordStatus.Evicted };
         if (held is { Status: RecordStatus.Evicted } verdict && verdict.CompareTo(_verdict!.Value) > 0)
@@ -232,7 +237,7 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
     {
         _isOut = true;
         leadership.Resign();
-        state.Raise(new SelfEvicted(_proof));
+        state.Raise(new SelfEvicted(_proof, WasCalledMute));
     }
 
     private void Weigh()

@@ -66,6 +66,19 @@ public sealed class FalseEvictionBound
         Assert.InRange(isWell ? FiveOfEight(one) : one, 0, isWell ? Bound : 1e-6);
     }
 
+    /// <summary>
+    /// What the observer's ears miss, they miss of the controls too: so the subject's answers fall short of theirs by <see cref="Lost"/> at most, but for chance. That
+    /// is a sum of two draws a turn, whatever their odds are; the subject's weigh more where fewer probes arrive (Hoeffding, JASA 58, 1963).
+    /// </summary>
+    [Fact]
+    public void Who_loses_40_percent_of_what_it_sends_is_not_found_mute()
+    {
+        var arrived = 1 - (Lost / Trial.Length.TotalSeconds);
+        var draws = (1 + (1 / arrived)) * (Trial.Length / Options.AskPeriod);
+        var excess = Math.Max(0, Trial.MostMissed.TotalSeconds - Lost) / Options.AskPeriod.TotalSeconds;
+        Assert.InRange(FiveOfEight(Math.Exp(-2 * excess * excess / draws)), 0, Bound);
+    }
+
     private static IEnumerable<double> Starts(double span)
     {
         for (var start = 0.0; start + span <= Options.MaxProbeTime.TotalSeconds + 0.4; start += 0.4)
