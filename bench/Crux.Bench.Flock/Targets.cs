@@ -52,6 +52,7 @@ internal static class Targets
         Of("two sealed flocks cross-wired: all are alarmed, 2 x 50", "cross-wired-sealed", 10_000, Counts.Worst, 5, "s", run => Awaited(run, "alarmed")),
         Of("all take 100 datagrams/s at most, 20 % loss: healthy nodes evicted, 60 nodes", "starved-all", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
         Of("a tenth take 100 datagrams/s at most, 20 % loss: healthy nodes evicted, 60 nodes", "starved-few", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
+        Of("bursts of their own on each way of each link: healthy nodes evicted, 5 nodes", "rest-links", 200, Counts.Sum, 0, "", run => run.EvictionsFalse),
         Of("three take 25 datagrams/s at most, bursts: healthy nodes evicted, 17 nodes", "starved-bursts", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
         Of("all take 33 datagrams/s at most from their start: a fenced leader, 10 nodes", "starved-start", 100, Counts.Worst, 120, "s", run => Awaited(run, "fencedLeader")),
         .. Stutter("all stand still together for 0.9 s in 3, 20 nodes", "stutter-together", 30),

@@ -90,6 +90,21 @@ public sealed class SicknessTests
         Assert.Equal(0, tally.OthersEvicted);
     }
 
+    /// <summary>Broken once: alarms of different moments added up (seed 3), and those of a trial stood for four seconds after the member answered again (seed 56).</summary>
+    [Theory]
+    [InlineData(3)]
+    [InlineData(56)]
+    public void Such_weather_on_each_way_of_each_link_evicts_nobody(ulong seed)
+    {
+        var (good, bad) = (TimeSpan.FromSeconds(2.4), TimeSpan.FromSeconds(1.6));
+        var weather = new BurstLoss(good, bad) { LeastGood = good, LongestBad = bad, PerLink = true };
+        using var story = Scenario.Of(new SimulationOptions { Seed = seed, KeepsGoing = true, Network = new() { Burst = weather } }, 5);
+        story.World.StartSettled();
+        var tally = new Tally(story.World, sick: -1);
+        story.Run(TimeSpan.FromSeconds(300));
+        Assert.Equal(0, tally.OthersEvicted);
+    }
+
     [Fact]
     public void Ten_of_a_hundred_that_die_at_once_go_in_one_change()
     {

@@ -88,11 +88,14 @@ internal sealed class AlarmBook(FlockState state, Observers observers)
         Version++;
     }
 
-    /// <summary>This node takes its alarm back: the subject was heard.</summary>
-    public void Withdraw(NetAddress subject)
+    /// <summary>This node takes its alarm back: the subject was heard. False where it had none.</summary>
+    public bool Withdraw(NetAddress subject) => Withdraw(subject, state.Self.Address);
+
+    /// <summary>Another takes its alarm on a life back. Too late where the alarms suffice: that verdict is on its way to all, who must cut alike.</summary>
+    public void Retract(NetAddress subject, uint incarnation, NetAddress observer)
     {
-        if (Find(subject)?.Withdraw(state.Self.Address) == true)
-            Version++;
+        if (!Condemned.Contains(subject) && state.View.TryGet(subject, out var held) && held.Incarnation == incarnation)
+            Withdraw(subject, observer);
     }
 
     /// <summary>This node takes back everything it said.</summary>
@@ -127,6 +130,14 @@ internal sealed class AlarmBook(FlockState state, Observers observers)
             _cases[left++] = one;
         }
         _cases.RemoveRange(left, _cases.Count - left);
+    }
+
+    private bool Withdraw(NetAddress subject, NetAddress observer)
+    {
+        if (Find(subject)?.Withdraw(observer) != true)
+            return false;
+        Version++;
+        return true;
     }
 
     private MemberRecord? RecordOf(AlarmCase one) => state.View.TryGetLive(one.Subject, out var record) ? record : null;

@@ -78,7 +78,7 @@ internal sealed class DetectionParts
                 _questions.OnProbe(sender, ref reader);
                 return !reader.Failed;
             case MessageKind.Doubt:
-                return OnDoubt(ref reader);
+                return OnDoubt(sender, ref reader);
             case MessageKind.Alarm:
                 return OnAlarm(sender, ref reader);
             default:
@@ -86,11 +86,16 @@ internal sealed class DetectionParts
         }
     }
 
-    private bool OnDoubt(ref WireReader reader)
+    private bool OnDoubt(Slot sender, ref WireReader reader)
     {
         var (subject, incarnation, form) = Questions.ReadDoubt(ref reader);
         if (reader.Failed)
             return false;
+        if (form == DoubtForm.Retracted)
+        {
+            _alarms.Retract(subject, incarnation, sender.Address);
+            return true;
+        }
         if (subject == _state.Self.Address)
         {
             (_suspicions ??= new()).Add(_state.Now);

@@ -34,11 +34,12 @@ internal sealed class Detector
     private readonly Predicate<Doubt> _isOver;
     private readonly DroppedAlarms _dropped;
     private readonly Laggards _laggards;
+    private readonly Retractions _retractions;
 
     public Detector(FlockState state, Questions questions, AlarmBook alarms, Observers observers, LossMeter loss, Ears ears, Hearing hearing, HearingTest test, Pulse pulse, Inquest inquest, Survey survey, Jury jury, Laggards laggards)
     {
-        _laggards = laggards;
-        (_past, _dropped, _isInDoubt, _isOver) = (new Recurrences(state), new DroppedAlarms(state, alarms), _doubts.Has, doubt => !_doubts.Has(doubt.Record.Address));
+        (_laggards, _retractions) = (laggards, new Retractions(state, questions, alarms));
+        (_past, _dropped, _isInDoubt, _isOver) = (new Recurrences(state), new DroppedAlarms(state, _retractions), _doubts.Has, doubt => !_doubts.Has(doubt.Record.Address));
         (_state, _questions, _alarms, _observers, _loss, _ears, _hearing, _test, _pulse, _inquest, _survey, _jury) = (state, questions, alarms, observers, loss, ears, hearing, test, pulse, inquest, survey, jury);
     }
 
@@ -58,7 +59,7 @@ internal sealed class Detector
     {
         get
         {
-            var due = Instant.Min(_inquest.Due, _test.Due);
+            var due = Instant.Min(_retractions.Due, Instant.Min(_inquest.Due, _test.Due));
             var window = _loss.WindowFor(_observers.BeatInterval);
             foreach (var subject in _observers.Beating)
             {
@@ -102,6 +103,7 @@ internal sealed class Detector
             OnFound(silent);
         var isTurn = _ears.Tick(_isInDoubt);
         StepDoubts(isTurn);
+        _retractions.Tick();
         if (!_inquest.IsOpen && !_current.Exists(static doubt => doubt.IsAsked))
             _ears.Close();
     }
@@ -291,7 +293,7 @@ internal sealed class Detector
             TellAgain(doubt);
         if (!doubt.IsAsked || _inquest.IsOpen)
             return;
-        if (doubt.IsSilent(_state.Now, _ears, _state.Pace) || doubt.Trial?.Finding is TrialFinding.Deaf or TrialFinding.Mute)
+        if (doubt.IsSilent(_state.Now, _ears, _state.Pace) || doubt.Trial is { FindsSick: true })
             RaiseAlarm(doubt);
         else if (doubt.Trial is { } trial)
             EndIfDecided(doubt, trial);
@@ -387,7 +389,7 @@ internal sealed class Detector
         if (!doubt.IsCurrent)
             return;
         doubt.Subject.TrustedUntil = _state.Now + (doubt.IsTrial ? TrialRest : TimeSpan.Zero);
-        _alarms.Withdraw(doubt.Subject.Address);
+        _retractions.Withdraw(doubt.Subject);
         // A few lost beats are nothing; who leaves several probes unanswered again and again is not well.
         if (doubt is { SharedAt: not null, IsTrial: false })
             _past.Add(doubt.Subject.Address);

@@ -57,8 +57,9 @@ internal sealed class Doubt(Slot subject, Instant now)
 
     public bool IsHeard => Subject.HeardAt > StartedAt;
 
-    /// <summary>It was tried and alarmed on, is still in the view, and has spoken since: what was found may be so no more.</summary>
-    public bool IsOldFinding(Instant at) => IsTrial && AlarmedAt is { } alarmed && Subject.HeardAt > alarmed && at - alarmed >= Trial.Length;
+    /// <summary>It was tried and alarmed on, is still in the view, and has spoken since: what was found may be so no more. At once where it was only silent, and answers.</summary>
+    public bool IsOldFinding(Instant at) => Trial is { } trial && AlarmedAt is { } alarmed && Subject.HeardAt > alarmed
+        && (at - alarmed >= Trial.Length || (trial.AnsweredAt > alarmed && !trial.FindsSick));
 
     /// <summary>It was alarmed on for as long as an alarm counts, and nothing came of it: the others hear the subject.</summary>
     public bool IsVain(Instant at) => at - AlarmedAt >= AlarmBook.Life;

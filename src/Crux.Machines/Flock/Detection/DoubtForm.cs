@@ -11,4 +11,7 @@ internal enum DoubtForm : byte
 
     /// <summary>It is alarmed on, for most of its answers don't arrive. Said to the subject alone.</summary>
     Mute = 2,
+
+    /// <summary>It was heard after all: the sender takes its alarm back.</summary>
+    Retracted = 3,
 }

@@ -6,7 +6,7 @@ namespace Crux.Machines.Flock.Detection;
 /// Alarms of a node that ran late before it knew more: its doubts begin anew, with nothing, and what it told others stands for as long as
 /// the subject is silent.
 /// </summary>
-internal sealed class DroppedAlarms(FlockState state, AlarmBook alarms)
+internal sealed class DroppedAlarms(FlockState state, Retractions retractions)
 {
     private readonly List<(Slot Subject, Instant At)> _all = [];
 
@@ -21,7 +21,7 @@ internal sealed class DroppedAlarms(FlockState state, AlarmBook alarms)
         {
             var (subject, at) = _all[i];
             if (subject.HeardAt > at)
-                alarms.Withdraw(subject.Address);
+                retractions.Withdraw(subject);
             if (subject.HeardAt > at || state.Now - at >= AlarmBook.Life)
                 _all.RemoveAt(i);
         }

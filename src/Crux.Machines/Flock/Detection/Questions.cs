@@ -69,6 +69,9 @@ internal sealed class Questions(FlockState state, Mail mail, Observers observers
         return (new Alarm(address, incarnation, subject.Salt, from.Address) { Signature = signature.ToArray() }, TimeSpan.FromMilliseconds(asked));
     }
 
+    /// <summary>Takes this node's alarm back, with all others that watch the subject.</summary>
+    public void TellRetraction(MemberRecord subject) => ToObservers(subject, WriteDoubt(subject, DoubtForm.Retracted));
+
     /// <summary>Tells a member that most of its answers are lost: it hears well, and would take its eviction for a mistake.</summary>
     public void CallMute(MemberRecord subject) => mail.Send(subject, WriteDoubt(subject, DoubtForm.Mute));
 

@@ -54,6 +54,8 @@ internal sealed class Trial(TimeSpan each)
         }
     }
 
+    public bool FindsSick => Finding is TrialFinding.Deaf or TrialFinding.Mute;
+
     /// <summary>So many of its answers are missing that it is not cleared early.</summary>
     public bool SeemsMute => Probes >= EarlyProbes && Missing > (1 - Well) * Probes;
 

@@ -35,6 +35,25 @@ public sealed class LastingAlarmStories
         Assert.All(new[] { one, other }, node => Assert.DoesNotContain(node.Events, entry => entry.News is MemberLeft left && left.Member.Id != third.Id));
     }
 
+    /// <summary>The first alarm counted with the other observer for ten seconds, though the member had long been heard again.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Links_that_fail_one_after_the_other_do_not_add_up(ulong seed)
+    {
+        var flock = DepartureStories.Settled(3, seed);
+        var member = flock.Nodes[0];
+        foreach (var observer in flock.Nodes.Skip(1))
+        {
+            flock.Filter = (from, to, _) => from != member || to != observer.Address;
+            flock.Run(TimeSpan.FromSeconds(3.5));
+            Assert.NotEqual(0, observer.Machine.Counters.Alarms);
+        }
+        flock.Filter = null;
+        flock.Run(TimeSpan.FromSeconds(5));
+        Assert.All(flock.Nodes, node => Assert.DoesNotContain(node.Events, entry => entry.News is MemberLeft));
+    }
+
     /// <summary>Of three each has to say that another is gone. One that hardly runs says nothing of anybody, and the dead one stayed for as long as it did.</summary>
     [Theory]
     [InlineData(1)]
