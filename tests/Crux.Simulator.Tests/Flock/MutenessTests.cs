@@ -36,13 +36,14 @@ public sealed class MutenessTests
         Assert.NotEqual(story.World.IdOf(leader), Assert.NotNull(Assert.Single(followed)));
     }
 
-    /// <summary>To them those who are well seem deaf, and two words of three are enough.</summary>
+    /// <summary>To them those who are well seem deaf, and their two words are enough. Of three, both others are on trial and no control is left.</summary>
     [Theory]
-    [InlineData(2)]
-    [InlineData(3)]
-    public void Two_of_four_evict_nobody_who_is_well(ulong seed)
+    [InlineData(2, 4)]
+    [InlineData(3, 4)]
+    [InlineData(1, 3)]
+    public void Two_evict_nobody_who_is_well(ulong seed, int nodes)
     {
-        using var story = Settled(seed, 4);
+        using var story = Settled(seed, nodes);
         story.World.SetLoss(0, 0, 0.8);
         story.World.SetLoss(1, 0, 0.8);
         story.Run(Minute);

@@ -11,12 +11,13 @@ internal sealed class Beats(FlockState state, Observers observers, LossMeter los
         var losesMany = from.BeatHeard != 0 && Count(from, gap: (ushort)(number - from.BeatHeard));
         // One bit more than the number has: 0 is for none yet.
         (from.BeatHeard, from.BeatHeardAt) = (0x1_0000u | number, state.Now);
+        from.HearsPoorly = Hearing.SaysPoor(said);
         hearing.Heard(from);
         if (said is Hearing.Lags or Hearing.JudgesNobody)
             laggards.Add(from.Address);
         if (said == Hearing.JudgesNobody && observers.IsSmall)
             observers.Abstainers.Add(from.Address);
-        return (losesMany && BeatsHere(from)) || (Hearing.SaysPoor(said) && from.Rank < Observers.BeatObservers);
+        return (losesMany && BeatsHere(from)) || (from.HearsPoorly && from.Rank < Observers.BeatObservers);
     }
 
     // Not by rank alone: where one observer stands on two of the first rings, one of a later ring gets beats too.

@@ -126,7 +126,7 @@ internal sealed class Detector
     {
         _ears.OnAck(from, number);
         _test.OnAck(from, number);
-        _doubts.Find(from.Address)?.OnAnswer(number, heard, _state.Now, _ears);
+        _doubts.OnAnswer(from.Address, number, heard, _state.Now, _ears);
     }
 
     /// <summary>Another observer doubts a member: ask too. If it is this node, let all hear that it lives.</summary>

@@ -40,6 +40,16 @@ internal sealed class Doubts
         _doubts.Clear();
     }
 
+    /// <summary>An answer to a probe, and how many of this node's probes have come there.</summary>
+    public void OnAnswer(NetAddress from, uint number, ushort heard, Instant at, Ears ears)
+    {
+        if (Find(from) is not { Trial: { } trial } doubt)
+            return;
+        doubt.OnAnswer(number, heard, at, ears);
+        foreach (var other in All)
+            trial.IsDisputed |= other != doubt && other is { IsTrial: true, IsHeard: true, Subject.HearsPoorly: false };
+    }
+
     /// <summary>Has the processor fetch them all, and their subjects.</summary>
     public void Fetch()
     {

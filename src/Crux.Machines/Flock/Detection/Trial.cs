@@ -38,6 +38,9 @@ internal sealed class Trial(TimeSpan each)
     /// <summary>How many turns this node had heard when it did.</summary>
     public long EarsAt { get; private set; }
 
+    /// <summary>Another member is on trial that hears well by its own word. Where no controls are left, that is the only sign that probes may be lost as they leave this node.</summary>
+    public bool IsDisputed { get; set; }
+
     public TrialFinding Finding
     {
         get
@@ -45,7 +48,7 @@ internal sealed class Trial(TimeSpan each)
             if (_first is not { } first)
                 return TrialFinding.Open;
             var span = _last.At - first.At;
-            if (IsTooMuch(Probes - Heard, span) && Controls.Part is null or > LeastEcho)
+            if (IsTooMuch(Probes - Heard, span) && (Controls.Part is { } echo ? echo > LeastEcho : !IsDisputed))
                 return TrialFinding.Deaf;
             if (IsTooMuch(Missing, span))
                 return TrialFinding.Mute;

@@ -78,6 +78,9 @@ internal sealed class Slot(MemberRecord record, Instant now)
 
     public Dropouts Dropouts { get; set; }
 
+    /// <summary>Its last beat said that it hears little.</summary>
+    public bool HearsPoorly { get; set; }
+
     /// <summary>Probes sent to it, and probes that came from it.</summary>
     public uint ProbesSent { get; set; }
 
@@ -110,6 +113,7 @@ internal sealed class Slot(MemberRecord record, Instant now)
             HeardAt = null;
             BeatHeard = 0;
             Dropouts = default;
+            HearsPoorly = false;
             Rank = NotObserved;
         }
         if (record.IsLive && isSameBoot && record.Incarnation > Record.Incarnation)
