@@ -39,7 +39,7 @@ internal sealed class Detector
     public Detector(FlockState state, Questions questions, AlarmBook alarms, Observers observers, LossMeter loss, Ears ears, Hearing hearing, HearingTest test, Pulse pulse, Inquest inquest, Survey survey, Jury jury, Laggards laggards)
     {
         (_laggards, _retractions) = (laggards, new Retractions(state, questions, alarms));
-        (_past, _dropped, _isInDoubt, _isOver) = (new Recurrences(state), new DroppedAlarms(state, _retractions), _doubts.Has, doubt => !_doubts.Has(doubt.Record.Address));
+        (_past, _dropped, _isInDoubt, _isOver) = (new Recurrences(state), new DroppedAlarms(state, alarms, _retractions), _doubts.Has, doubt => !_doubts.Has(doubt.Record.Address));
         (_state, _questions, _alarms, _observers, _loss, _ears, _hearing, _test, _pulse, _inquest, _survey, _jury) = (state, questions, alarms, observers, loss, ears, hearing, test, pulse, inquest, survey, jury);
     }
 
@@ -78,8 +78,9 @@ internal sealed class Detector
     /// <summary>Forgets what it held against others: it was this node that did not run.</summary>
     public void StartOver()
     {
+        foreach (var doubt in _doubts.All)
+            _dropped.Add(doubt.Subject);
         _doubts.Clear();
-        _dropped.Clear();
         DoubtCount = 0;
         _inquest.Drop();
         _ears.Close();
@@ -282,8 +283,7 @@ internal sealed class Detector
             // Asked again, all of it, once this node hears in time what is answered.
             Remove(doubt);
             doubt.Subject.TrustedUntil = _state.JudgesFrom;
-            if (doubt.Alarm is not null)
-                _dropped.Add(doubt.Subject);
+            _dropped.Add(doubt.Subject);
             return;
         }
         Probe(doubt, isTurn);

@@ -6,13 +6,16 @@ namespace Crux.Machines.Flock.Detection;
 /// Alarms of a node that ran late before it knew more: its doubts begin anew, with nothing, and what it told others stands for as long as
 /// the subject is silent.
 /// </summary>
-internal sealed class DroppedAlarms(FlockState state, Retractions retractions)
+internal sealed class DroppedAlarms(FlockState state, AlarmBook alarms, Retractions retractions)
 {
     private readonly List<(Slot Subject, Instant At)> _all = [];
 
-    public void Add(Slot subject) => _all.Add((subject, state.Now));
-
-    public void Clear() => _all.Clear();
+    /// <summary>A doubt is dropped. The book knows whether an alarm stands: it may be that of an earlier trial.</summary>
+    public void Add(Slot subject)
+    {
+        if (alarms.Find(subject.Address)?.HasWordOf(state.Self.Address) == true)
+            _all.Add((subject, state.Now));
+    }
 
     /// <summary>Takes back those whose subject has spoken since.</summary>
     public void Tick()
@@ -21,7 +24,11 @@ internal sealed class DroppedAlarms(FlockState state, Retractions retractions)
         {
             var (subject, at) = _all[i];
             if (subject.HeardAt > at)
-                retractions.Withdraw(subject);
+            {
+                // Told even where a stall has struck it from the book here: the others still count it.
+                alarms.Withdraw(subject.Address);
+                retractions.Tell(subject);
+            }
             if (subject.HeardAt > at || state.Now - at >= AlarmBook.Life)
                 _all.RemoveAt(i);
         }

@@ -21,7 +21,14 @@ internal sealed class Retractions(FlockState state, Questions questions, AlarmBo
     /// <summary>The member was heard, or cleared: takes back this node's alarm on it, if there is one.</summary>
     public void Withdraw(Slot subject)
     {
-        if (!alarms.Withdraw(subject.Address) || subject.Rank == Slot.NotObserved || _underWay.Count == MaxUnderWay)
+        if (alarms.Withdraw(subject.Address))
+            Tell(subject);
+    }
+
+    /// <summary>Tells the other observers that this node alarms on the member no more.</summary>
+    public void Tell(Slot subject)
+    {
+        if (subject.Rank == Slot.NotObserved || _underWay.Count == MaxUnderWay)
             return;
         _underWay.Add((subject.Record, 0, state.Now));
         Due = state.Now;

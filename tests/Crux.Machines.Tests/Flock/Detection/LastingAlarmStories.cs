@@ -54,6 +54,26 @@ public sealed class LastingAlarmStories
         Assert.All(flock.Nodes, node => Assert.DoesNotContain(node.Events, entry => entry.News is MemberLeft));
     }
 
+    /// <summary>After a long stall it forgot its alarm, and so had nothing to take back: the other observer counted it on.</summary>
+    [Theory]
+    [InlineData(0.9)]
+    [InlineData(2.0)]
+    public void An_observer_that_stood_still_takes_its_alarm_back_too(double seconds)
+    {
+        var flock = DepartureStories.Settled(3, 1);
+        var (member, first, second) = (flock.Nodes[0], flock.Nodes[1], flock.Nodes[2]);
+        flock.Filter = (from, to, _) => from != member || to != first.Address;
+        flock.Run(TimeSpan.FromSeconds(3.5));
+        first.IsFrozen = true;
+        flock.Run(TimeSpan.FromSeconds(seconds));
+        first.IsFrozen = false;
+        flock.Run(TimeSpan.FromSeconds(0.5));
+        flock.Filter = (from, to, _) => from != member || to != second.Address;
+        flock.Run(TimeSpan.FromSeconds(5));
+        Assert.All([first, second], observer => Assert.NotEqual(0, observer.Machine.Counters.Alarms));
+        Assert.All(flock.Nodes, node => Assert.DoesNotContain(node.Events, entry => entry.News is MemberLeft));
+    }
+
     /// <summary>Of three each has to say that another is gone. One that hardly runs says nothing of anybody, and the dead one stayed for as long as it did.</summary>
     [Theory]
     [InlineData(1)]
