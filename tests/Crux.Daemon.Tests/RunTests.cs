@@ -27,7 +27,8 @@ public sealed class RunTests : IDisposable
     [Theory]
     [InlineData("Step socket is done")]
     [InlineData("looks for its flock")]
-    [InlineData("Step flock waits for")]
+    // Mostly that it waits; but on a busy machine the view has settled before that step first looks.
+    [InlineData("Step flock ")]
     public async Task A_signal_during_the_start_ends_it_cleanly(string moment)
     {
         await using var fulcrum = FulcrumProcess.Start(_files.Directory, _files.Flags("run", 1));
