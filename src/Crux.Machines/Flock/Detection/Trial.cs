@@ -32,6 +32,9 @@ internal sealed class Trial(TimeSpan each)
     private Answer _last;
     private uint _answers;
 
+    // The most probes that did not arrive between two answers.
+    private long _outage;
+
     /// <summary>When it last answered.</summary>
     public Instant? AnsweredAt => _first is null ? null : _last.At;
 
@@ -50,7 +53,8 @@ internal sealed class Trial(TimeSpan each)
             var span = _last.At - first.At;
             if (IsTooMuch(Probes - Heard, span) && (Controls.Part is { } echo ? echo > LeastEcho : !IsDisputed))
                 return TrialFinding.Deaf;
-            if (IsTooMuch(Missing, span))
+            // Nothing is known of the way back while the way there is out: one outage of each would else count as a single long one.
+            if (IsTooMuch((Probes - _outage) * MissingPart, span))
                 return TrialFinding.Mute;
             var isPlainlyWell = Probes >= EarlyProbes && Heard >= Well * Probes && !SeemsMute;
             return isPlainlyWell || span >= Length ? TrialFinding.Cleared : TrialFinding.Open;
@@ -60,10 +64,10 @@ internal sealed class Trial(TimeSpan each)
     public bool FindsSick => Finding is TrialFinding.Deaf or TrialFinding.Mute;
 
     /// <summary>So many of its answers are missing that it is not cleared early.</summary>
-    public bool SeemsMute => Probes >= EarlyProbes && Missing > (1 - Well) * Probes;
+    public bool SeemsMute => Probes >= EarlyProbes && Probes * MissingPart > (1 - Well) * Probes;
 
-    // Answers lost on the way back, had every probe arrived; but as large a part as the controls left unanswered may have been lost at this node's door.
-    private double Missing => Heard == 0 ? 0 : Probes * (Controls.LeastPart - ((double)_answers / Heard));
+    // The part of its answers lost on the way back; but as large a part as the controls left unanswered may have been lost at this node's door.
+    private double MissingPart => Heard == 0 ? 0 : Controls.LeastPart - ((double)_answers / Heard);
 
     private Echo Controls => _first is { } first ? _last.Controls.Since(first.Controls) : default;
 
@@ -77,10 +81,11 @@ internal sealed class Trial(TimeSpan each)
         _answers++;
         if (_first is not null && number <= _last.Number)
             return;
+        _outage = Math.Max(_outage, (long)(number - _last.Number) - (ushort)(heard - _last.Heard));
         _last = new(number, heard, now, controls);
         // The first; or it has forgotten, and counts anew.
         if (_first is null || Heard > Probes)
-            (_first, _answers) = (_last, 0);
+            (_first, _answers, _outage) = (_last, 0, 0);
     }
 
     // Counted and not taken as a part of the span: while this node is deaf itself it asks seldom, and just then the subject may be well.

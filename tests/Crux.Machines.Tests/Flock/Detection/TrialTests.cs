@@ -55,6 +55,15 @@ public sealed class TrialTests
         Assert.Equal(TrialFinding.Cleared, trial.Finding);
     }
 
+    [Fact]
+    public void An_outage_there_and_then_one_back_make_nobody_mute()
+    {
+        var trial = new Trial(Turn);
+        trial.OnAnswer(0, 1, Instant.Zero, 0, default);
+        trial.OnAnswer(320, 161, Instant.Zero + (Turn * 320), 320, new Echo(320, 320));
+        Assert.Equal(TrialFinding.Open, trial.Finding);
+    }
+
     private static TrialFinding Try(double there, double back, double? ofControls)
     {
         // The subject's count wraps around on the way.
