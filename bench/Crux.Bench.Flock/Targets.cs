@@ -52,7 +52,9 @@ internal static class Targets
         Of("two sealed flocks cross-wired: all are alarmed, 2 x 50", "cross-wired-sealed", 10_000, Counts.Worst, 5, "s", run => Awaited(run, "alarmed")),
         Of("all take 100 datagrams/s at most, 20 % loss: healthy nodes evicted, 60 nodes", "starved-all", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
         Of("a tenth take 100 datagrams/s at most, 20 % loss: healthy nodes evicted, 60 nodes", "starved-few", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
-        Of("bursts of their own on each way of each link: healthy nodes evicted, 5 nodes", "rest-links", 200, Counts.Sum, 0, "", run => run.EvictionsFalse),
+        Links(3, 400), Links(4, 200), Links(5, 200), Links(8, 30),
+        Of("fewer such bursts, 1k: healthy nodes evicted", "crash-links", 10, Counts.Sum, 0, "", run => run.EvictionsFalse),
+        Of("fewer such bursts, 1k: a crash known to all", "crash-links", 10, Counts.Worst, 15, "s", run => Awaited(run, "crashKnown")),
         Of("three take 25 datagrams/s at most, bursts: healthy nodes evicted, 17 nodes", "starved-bursts", 100, Counts.Sum, 0, "", run => run.EvictionsFalse),
         Of("all take 33 datagrams/s at most from their start: a fenced leader, 10 nodes", "starved-start", 100, Counts.Worst, 120, "s", run => Awaited(run, "fencedLeader")),
         .. Stutter("all stand still together for 0.9 s in 3, 20 nodes", "stutter-together", 30),
@@ -128,6 +130,9 @@ internal static class Targets
     // A million node-seconds each.
     private static Target FalseEvictions(string scenario, string weather) =>
         Of($"healthy nodes evicted, 1k, {weather}", scenario, 100, Counts.Sum, 0, "", run => run.EvictionsFalse) with { NodeSeconds = 1e8, Calculated = EvictionBound };
+
+    private static Target Links(int nodes, int seeds) => With(
+        Of(FormattableString.Invariant($"bursts of their own on each way of each link: healthy nodes evicted, {nodes} nodes"), "rest-links", seeds, Counts.Sum, 0, "", run => run.EvictionsFalse), nodes, loss: null);
 
     private static Target FencedChange(double loss, double limit)
     {

@@ -9,7 +9,8 @@ public sealed partial class FlockMachine
     public IReadOnlyList<NetAddress> UsualLines => _detection.Lines.Usual;
 
     /// <summary>What ails this node.</summary>
-    public FlockCondition ConditionAt(Instant now) => new(_state.Pace.IsNotable, _stalls?.Recent(now) ?? [], _detection.BeatsLost, _detection.DoubtedAt(now));
+    public FlockCondition ConditionAt(Instant now) =>
+        new(_state.Pace.IsNotable, _stalls?.Recent(now) ?? [], _detection.BeatsLost, _detection.DoubtedAt(now), _detection.OutageBefore(now));
 
     /// <summary>
     /// Measures what is lost on the way to a member, and on the way back. Call it once or more in each <see cref="FlockOptions.AskPeriod"/> until it returns a report:

@@ -38,7 +38,7 @@ public sealed record FlockOptions
     /// <summary>How long all observers ask in vain, while others answer them, before they raise their alarms. Default 1.8 s: longer than any outage in which a node misses 40 % of 4 s.</summary>
     public TimeSpan ProbeTime { get; init; } = TimeSpan.FromSeconds(1.8);
 
-    /// <summary>How long they ask where others do not answer either. Default 3.3 s: longer than two such outages, the subject's and then one's own.</summary>
+    /// <summary>How long they ask where others do not answer either, or a link has failed of late. Default 3.3 s: longer than two such outages, the subject's and then one's own.</summary>
     public TimeSpan MaxProbeTime { get; init; } = TimeSpan.FromSeconds(3.3);
 
     /// <summary>How long the view must stand still to count as settled. Default 500 ms.</summary>

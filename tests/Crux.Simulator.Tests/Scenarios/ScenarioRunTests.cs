@@ -23,6 +23,7 @@ public sealed class ScenarioRunTests
     [InlineData("leader-cut-off", 20)]
     [InlineData("long-rest", 12)]
     [InlineData("crash-one", 60)]
+    [InlineData("crash-links", 12)]
     [InlineData("address-reuse", 30)]
     [InlineData("cross-wired", 40)]
     [InlineData("garbage-flood", 10)]

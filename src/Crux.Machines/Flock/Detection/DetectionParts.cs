@@ -12,6 +12,7 @@ internal sealed class DetectionParts
     private readonly AlarmBook _alarms;
     private readonly Observers _observers;
     private readonly LossMeter _loss;
+    private readonly Ears _ears;
     private readonly Laggards _laggards;
     private readonly Beats _beats;
     private LineTests? _lines;
@@ -25,13 +26,13 @@ internal sealed class DetectionParts
         var test = new HearingTest(state, _questions);
         var hearing = new Hearing(state, observers, test);
         Pulse = new Pulse(state, mail, observers, hearing);
-        var ears = new Ears(state, _questions, _loss);
-        var survey = new Survey(state, _questions);
-        var inquest = new Inquest(state, _questions, survey, ears);
+        _ears = new Ears(state, _questions, _loss);
+        var survey = new Survey(state, _questions, _ears);
+        var inquest = new Inquest(state, _questions, survey, _ears);
         Verdicts = new Verdicts(state, mail, alarms);
         Jury = new Jury(state, alarms, observers, Verdicts, inquest, survey, census);
         _laggards = new Laggards(state);
-        Detector = new Detector(state, _questions, alarms, observers, _loss, ears, hearing, test, Pulse, inquest, survey, Jury, _laggards);
+        Detector = new Detector(state, _questions, alarms, observers, _loss, _ears, hearing, test, Pulse, inquest, survey, Jury, _laggards);
         _beats = new Beats(state, observers, _loss, hearing, _laggards);
     }
 
@@ -49,6 +50,8 @@ internal sealed class DetectionParts
     public double BeatsLost => _loss.Counted;
 
     public int DoubtedAt(Instant now) => _suspicions?.Count(now) ?? 0;
+
+    public LinkOutage? OutageBefore(Instant now) => _ears.OutageBefore(now);
 
     public bool OnBeat(Slot sender, ref WireReader reader)
     {

@@ -127,7 +127,7 @@ internal sealed class Detector
     {
         _ears.OnAck(from, number);
         _test.OnAck(from, number);
-        _doubts.OnAnswer(from.Address, number, heard, _state.Now, _ears);
+        _doubts.OnAnswer(from, number, heard, _state.Now, _ears);
     }
 
     /// <summary>Another observer doubts a member: ask too. If it is this node, let all hear that it lives.</summary>
@@ -178,7 +178,7 @@ internal sealed class Detector
     private void RaiseAlarm(Doubt doubt)
     {
         var subject = doubt.Record;
-        var since = doubt.SilentSince ?? _state.Now;
+        var since = doubt.CountsFrom(_state.Now, _ears);
         var speaks = Array.IndexOf(_observers.Of(subject), _state.Self.Address) >= 0;
         if (doubt.Alarm is null || (speaks && doubt.Alarm.Signature.IsEmpty))
         {
@@ -291,6 +291,8 @@ internal sealed class Detector
             Share(doubt);
         else if (_state.Now >= doubt.NextTelling)
             TellAgain(doubt);
+        if (_ears.IsWary && doubt is { IsAsked: true, IsPrivate: false } && _state.Now - doubt.InVainSince >= AskAroundAfter)
+            _survey.Cover(doubt.InVainSince);
         if (!doubt.IsAsked || _inquest.IsOpen)
             return;
         if (doubt.IsSilent(_state.Now, _ears, _state.Pace) || doubt.Trial is { FindsSick: true })

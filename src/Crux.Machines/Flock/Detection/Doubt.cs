@@ -6,6 +6,7 @@ namespace Crux.Machines.Flock.Detection;
 internal sealed class Doubt(Slot subject, Instant now)
 {
     private readonly uint _firstNumber = subject.ProbesSent;
+    private uint _answeredUpTo;
     private long _earsFrom;
 
     public Slot Subject { get; } = subject;
@@ -20,7 +21,7 @@ internal sealed class Doubt(Slot subject, Instant now)
     /// <summary>When the asking began that may end in an alarm; null while a few first probes are to settle it.</summary>
     public Instant? AskedSince { get; private set; }
 
-    /// <summary>From when on the time to its eviction is counted.</summary>
+    /// <summary>When the asking began, of this member or of one that it fell silent with.</summary>
     public Instant? SilentSince { get; set; }
 
     /// <summary>Set where it speaks, but seems not to hear or hardly gets through: only its answers count.</summary>
@@ -49,6 +50,9 @@ internal sealed class Doubt(Slot subject, Instant now)
 
     /// <summary>It is asked with every turn of <see cref="Ears"/>.</summary>
     public bool IsAsked => AskedSince is not null && Alarm is null;
+
+    /// <summary>Since when it has been asked without an answer; only once the asking has begun.</summary>
+    public Instant InVainSince => Trial?.AnsweredAt is { } answered ? Instant.Max(answered, AskedSince!.Value) : AskedSince!.Value;
 
     public Instant NextStep => IsAsked ? NextTelling : Instant.Min(NextProbe, NextTelling);
 
@@ -80,17 +84,25 @@ internal sealed class Doubt(Slot subject, Instant now)
         Trial ??= new Trial(ears.TimePerProbe);
     }
 
-    public void OnAnswer(uint number, ushort heard, Instant at, Ears ears)
+    /// <summary>An answer: to which probe, how many have come there in all, and how many did not since the answer before.</summary>
+    public void OnAnswer(uint number, ushort heard, int unarrived, Instant at, Ears ears)
     {
-        if (number - _firstNumber < Subject.ProbesSent - _firstNumber)
-            Trial?.OnAnswer(number, heard, at, ears.Heard, ears.Echo);
+        var place = number - _firstNumber;
+        if (place >= Subject.ProbesSent - _firstNumber)
+            return;
+        // Of others this node may have forgotten probes that they still count: those would hide as many that did not arrive.
+        if (Subject.Rank != Slot.NotObserved && AskedSince is not null && place > _answeredUpTo)
+            ears.OnGap(Subject.Address, place - _answeredUpTo, unarrived, HeardInVain(ears));
+        _answeredUpTo = Math.Max(_answeredUpTo, place + 1);
+        Trial?.OnAnswer(number, heard, at, ears.Heard, ears.Echo);
     }
 
-    /// <summary>It was asked for long enough, while this node could hear; or for so long that its own ears can't have been the cause.</summary>
-    public bool IsSilent(Instant at, Ears ears, Pace pace)
-    {
-        var since = Trial?.AnsweredAt is { } answered ? Instant.Max(answered, AskedSince!.Value) : AskedSince!.Value;
-        var heard = ears.Heard - Math.Max(_earsFrom, Trial?.EarsAt ?? 0);
-        return at - since >= pace.MaxProbeTime || (at - since >= pace.ProbeTime && heard >= ears.Needed);
-    }
+    /// <summary>It was asked for long enough, while this node could hear; or for so long that no two outages in a row can have been the cause.</summary>
+    public bool IsSilent(Instant at, Ears ears, Pace pace) =>
+        at - InVainSince >= pace.MaxProbeTime || (at - InVainSince >= pace.ProbeTime + ears.WaryDelay && HeardInVain(ears) >= ears.Needed);
+
+    /// <summary>From when on the time to the cut counts. A wary alarm comes later, and so must the cut: it has to gather those who died together.</summary>
+    public Instant CountsFrom(Instant at, Ears ears) => SilentSince is { } since ? Instant.Min(at, IsTrial ? since : since + ears.WaryDelay) : at;
+
+    private long HeardInVain(Ears ears) => ears.Heard - Math.Max(_earsFrom, Trial?.EarsAt ?? 0);
 }

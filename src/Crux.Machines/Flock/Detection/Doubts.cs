@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Crux.Machines.Flock.Membership;
 
 namespace Crux.Machines.Flock.Detection;
 
@@ -41,11 +42,16 @@ internal sealed class Doubts
     }
 
     /// <summary>An answer to a probe, and how many of this node's probes have come there.</summary>
-    public void OnAnswer(NetAddress from, uint number, ushort heard, Instant at, Ears ears)
+    public void OnAnswer(Slot from, uint number, ushort heard, Instant at, Ears ears)
     {
-        if (Find(from) is not { Trial: { } trial } doubt)
+        var lost = (ushort)(number + 1 - heard);
+        // It falls a little where probes overtake each other, and leaps either way where one of the two counts anew.
+        var unarrived = Math.Abs((int)(short)(lost - from.ProbesLost));
+        from.ProbesLost = lost;
+        var doubt = Find(from.Address);
+        doubt?.OnAnswer(number, heard, unarrived, at, ears);
+        if (doubt?.Trial is not { } trial)
             return;
-        doubt.OnAnswer(number, heard, at, ears);
         foreach (var other in All)
             trial.IsDisputed |= other != doubt && other is { IsTrial: true, IsHeard: true, Subject.HearsPoorly: false };
     }

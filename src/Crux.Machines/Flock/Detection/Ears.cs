@@ -33,6 +33,7 @@ internal sealed class Ears(FlockState state, Questions questions, LossMeter loss
 
     private Asked? _asked;
     private Instant _openedAt;
+    private LinkOutage? _outage;
     private uint _next;
     private long _turn;
 
@@ -50,6 +51,14 @@ internal sealed class Ears(FlockState state, Questions questions, LossMeter loss
 
     /// <summary>Many were asked, and nobody was heard: what is lost is lost on the way to this node.</summary>
     public bool IsDeaf => Due != Instant.Never && state.Now - Instant.Max(_openedAt, state.HeardAt) >= state.Pace.AskPeriod * DeafAfterTurns;
+
+    /// <summary>
+    /// Links fail by themselves here, so that controls prove nothing of the way back from another: this node asks for longer than two outages in a row (ADR 0072).
+    /// </summary>
+    public bool IsWary => OutageBefore(state.Now) is not null;
+
+    /// <summary>How much longer the asking lasts for that.</summary>
+    public TimeSpan WaryDelay => IsWary ? state.Options.MaxProbeTime - state.Options.ProbeTime : TimeSpan.Zero;
 
     /// <summary>The next turn; never, while nobody asks.</summary>
     public Instant Due { get; private set; } = Instant.Never;
@@ -119,6 +128,16 @@ internal sealed class Ears(FlockState state, Questions questions, LossMeter loss
             _controls[place] = _controls[place] with { Vain = 0 };
         Heard += state.Pace.Stretch;
     }
+
+    /// <summary>A member in doubt answers again: after so many probes, of which so many never came there, while <see cref="Heard"/> grew by so much.</summary>
+    public void OnGap(NetAddress from, double unanswered, double unarrived, double heard)
+    {
+        if (new AnswerGap(unanswered / ProbesAtOnce, unarrived / ProbesAtOnce, heard / state.Pace.Stretch).IsOutageBack)
+            _outage = new LinkOutage(from, state.Now);
+    }
+
+    /// <summary>The last outage, where that still makes it wary.</summary>
+    public LinkOutage? OutageBefore(Instant now) => now - _outage?.At < LinkOutage.Memory ? _outage : null;
 
     private void Ask(int place)
     {

@@ -86,7 +86,8 @@ internal sealed class Inquest(FlockState state, Questions questions, Survey surv
     }
 
     // Only the time counts in which somebody answered; where nobody does, this node is alone.
-    private bool IsOver => state.Now - OpenedAt >= state.Pace.MaxProbeTime || ears.Heard - _earsFrom >= ears.Needed * Care;
+    private bool IsOver => state.Now - OpenedAt >= state.Pace.MaxProbeTime
+        || (ears.Heard - _earsFrom >= ears.Needed * Care && (!ears.IsWary || state.Now - OpenedAt >= state.Pace.ProbeTime + ears.WaryDelay));
 
     private void Begin(Instant since)
     {

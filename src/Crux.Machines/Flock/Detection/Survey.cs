@@ -6,7 +6,7 @@ namespace Crux.Machines.Flock.Detection;
 /// How large a part of the flock is silent to this node: asked of all in a smaller one, of some by chance in a large one. It accuses
 /// nobody; it tells a failure of the network from many failures.
 /// </summary>
-internal sealed class Survey(FlockState state, Questions questions)
+internal sealed class Survey(FlockState state, Questions questions, Ears ears)
 {
     /// <summary>Members asked at most: the part that is silent is known to 6 %.</summary>
     public const int SampleSize = 64;
@@ -93,6 +93,16 @@ internal sealed class Survey(FlockState state, Questions questions)
         Tick();
     }
 
+    /// <summary>
+    /// Opens one unless the last began since a member fell silent. A wary node's are long and many, and one from before has heard all that were cut off
+    /// with that member: by its word a split would be taken for deaths.
+    /// </summary>
+    public void Cover(Instant silentSince)
+    {
+        if (OpenedAt < silentSince && state.View.LiveCount >= state.Options.PartitionMinMembers)
+            Open();
+    }
+
     public void Drop() => IsOpen = false;
 
     /// <summary>Those that a survey which has just ended found silent.</summary>
@@ -110,7 +120,8 @@ internal sealed class Survey(FlockState state, Questions questions)
             Drop();
         if (!IsOpen || state.Now < _next)
             return;
-        _next = state.Now + state.Pace.AtLeastTwoTurns(RoundPeriod);
+        // Where links fail, a quarter of all may be silent at any moment: the rounds must outlast an outage.
+        _next = state.Now + state.Pace.AtLeastTwoTurns(RoundPeriod + (ears.WaryDelay / Rounds));
         // What was asked while this node was deaf tells of nobody but itself, and is asked again once it hears.
         var isDeaf = _round >= 0 && state.HeardAt < _roundAt;
         if (!isDeaf && !_wasDeaf)

@@ -87,6 +87,9 @@ internal sealed class Slot(MemberRecord record, Instant now)
     /// <inheritdoc cref="ProbesSent"/>
     public ushort ProbesHeard { get; set; }
 
+    /// <summary>Probes sent to it that did not arrive, by its last answer; modulo 2^16.</summary>
+    public ushort ProbesLost { get; set; }
+
     /// <summary>When it was last asked to introduce itself, or told what is said of it.</summary>
     public Instant ApproachDue { get; set; } = now;
 

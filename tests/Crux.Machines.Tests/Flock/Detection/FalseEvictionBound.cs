@@ -55,6 +55,24 @@ public sealed class FalseEvictionBound
         Assert.True(Options.ProbeTime.TotalSeconds > Lost);
     }
 
+    /// <summary>
+    /// Where each way of each link has outages of its own, at a steady rate, an observer takes a member for silent only if two of them meet and it has
+    /// noticed none of late. The first is rare where they are few, the second where they are many. That a tenth are noticed is measured (LinkWeatherTests).
+    /// </summary>
+    [Fact]
+    public void Outages_of_single_links_evict_nobody_at_any_rate()
+    {
+        const double noticed = 0.1;
+        var leeway = (2 * Lost) - (Ears.NeededPart * Options.ProbeTime.TotalSeconds);
+        for (var rate = 1 / Trial.Length.TotalSeconds; rate > 1e-6; rate *= 0.9)
+        {
+            var meetings = 2 * rate * rate * leeway;
+            var unwary = Math.Exp(-Observers.BeatObservers * rate * noticed * LinkOutage.Memory.TotalSeconds);
+            var alarming = meetings * (AlarmBook.Life.TotalSeconds + (2 * Lost)) * unwary;
+            Assert.InRange(FiveOfEight(alarming / Doubts), 0, Bound);
+        }
+    }
+
     [Theory]
     [InlineData(0.4, true)]
     [InlineData(0.8, false)]
