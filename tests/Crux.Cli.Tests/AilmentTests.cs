@@ -44,6 +44,18 @@ public sealed class AilmentTests
         Assert.Equal(("beats-lost", false, what), (await FindingsAsync(node))[^1]);
     }
 
+    [Fact]
+    public async Task An_outage_of_a_link_is_no_warning_and_the_doctor_tells_what_it_costs()
+    {
+        var line = Line(2, 100, 100, 100);
+        await using var node = await StartAsync(FlockCondition.Well with { Outage = new(line.Member, Now - TimeSpan.FromSeconds(42)) }, line);
+
+        Assert.Empty(await AilmentsAsync(node));
+        Assert.Equal(
+            ("outage", false, "42 s ago, answers of node2 were lost for a moment while others came. For 10 minutes from then this node asks for longer before it takes a member for gone."),
+            (await FindingsAsync(node))[^1]);
+    }
+
     [Theory]
     [InlineData(100, 70, 70, "Of 100 probes to node2, 30 were lost on the way there; of its 70 answers, 0 on the way here.")]
     [InlineData(100, 100, 90, "Of 100 probes to node2, 0 were lost on the way there; of its 100 answers, 10 on the way here.")]

@@ -47,6 +47,8 @@ internal static class LossyLines
             yield return Sound(tested, view);
         if (string.Join(' ', OfBeats(standing, view)) is { Length: > 0 } signs)
             yield return new("beats-lost", false, signs, "After an outage this passes in a minute or two. If it stays, the loss comes in bursts, or lies with another member: ask again, here and there.");
+        if (standing.Condition.Outage is { } outage)
+            yield return Past(outage, standing.ReadAt, view);
     }
 
     /// <summary>What the line to one member tells; null where it is none.</summary>
@@ -66,7 +68,12 @@ internal static class LossyLines
 
     private static Finding Lossy(LineReport line, GroupSnapshot view) => new("loss", true, Describe(line, view),
         (line.Arrived is null ? "If it has just stopped, it is gone from the view in seconds. Else " : "")
-        + $"'crux doctor' on {Name(line, view)} tells whether it loses datagrams with others too, or can't keep up. Look at {WhereToLook}.");
+        + $"'crux doctor' on {Name(line.Member, view)} tells whether it loses datagrams with others too, or can't keep up. Look at {WhereToLook}.");
+
+    private static Finding Past(LinkOutage outage, Instant now, GroupSnapshot view) => new("outage", false,
+        $"{(int)Math.Ceiling((now - outage.At).TotalSeconds)} s ago, answers of {Name(outage.From, view)} were lost for a moment while others came. "
+        + $"For {(int)LinkOutage.Memory.TotalMinutes} minutes from then this node asks for longer before it takes a member for gone.",
+        $"Once is harmless. If it comes again and again, look at {WhereToLook}.");
 
     private static Finding Sound(List<LineReport> lines, GroupSnapshot view) =>
         new("lines", false, $"{lines.Sum(line => line.Answered)} of {lines.Sum(line => line.Probes)} probes to {Names(lines, view)} were answered.", "");
@@ -83,10 +90,10 @@ internal static class LossyLines
     }
 
     private static string Describe(LineReport line, GroupSnapshot view) => line.Arrived is { } arrived
-        ? $"Of {line.Probes} probes to {Name(line, view)}, {line.Probes - arrived} were lost on the way there; of its {arrived} answers, {arrived - line.Answered} on the way here."
-        : $"Of {line.Probes} probes to {Name(line, view)}, {line.Answered} came back answered.";
+        ? $"Of {line.Probes} probes to {Name(line.Member, view)}, {line.Probes - arrived} were lost on the way there; of its {arrived} answers, {arrived - line.Answered} on the way here."
+        : $"Of {line.Probes} probes to {Name(line.Member, view)}, {line.Answered} came back answered.";
 
-    private static string Names(List<LineReport> lines, GroupSnapshot view) => string.Join(", ", lines.Select(line => Name(line, view)).Order(StringComparer.Ordinal));
+    private static string Names(List<LineReport> lines, GroupSnapshot view) => string.Join(", ", lines.Select(line => Name(line.Member, view)).Order(StringComparer.Ordinal));
 
-    private static string Name(LineReport line, GroupSnapshot view) => view.Members.FirstOrDefault(member => member.Address == line.Member)?.Name ?? line.Member.ToString();
+    private static string Name(NetAddress address, GroupSnapshot view) => view.Members.FirstOrDefault(member => member.Address == address)?.Name ?? address.ToString();
 }
