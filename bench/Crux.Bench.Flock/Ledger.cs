@@ -66,6 +66,18 @@ internal sealed class Ledger
             return _carried.Exists(it => it.To == _sources && it.Carried == former && it.Changed is { Count: > 0 });
     }
 
+    /// <summary>The batches of which this code has a run already, with another history than that seed had under a former one.</summary>
+    public IReadOnlyList<string> ChangedSince(string former)
+    {
+        lock (_gate)
+        {
+            var then = _runs.Where(run => run.Trace is not null).ToLookup(run => (run.Code, run.Batch, run.Seed), run => run.Trace);
+            return [.. _runs.Where(run => SourcesOf(run) == _sources)
+                .Where(run => then[(run.Code.Replace(_sources, former, StringComparison.Ordinal), run.Batch, run.Seed)].Any(trace => trace != run.Trace))
+                .Select(run => run.Batch).Distinct()];
+        }
+    }
+
     /// <summary>The runs of a batch that measured all that it measures now, by seed; of two runs of a seed the last.</summary>
     public IReadOnlyList<SavedRun> Of(Batch batch) => Find(batch, batch.Code);
 

@@ -18,7 +18,7 @@ internal sealed class Succession(IReadOnlyList<Batch> batches, Ledger ledger, st
 
     private readonly Stopwatch _wall = Stopwatch.StartNew();
     private readonly List<string> _equal = [];
-    private readonly SortedSet<string> _changed = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _changed = new(ledger.ChangedSince(code), StringComparer.Ordinal);
 
     /// <summary>Does it.</summary>
     /// <param name="rerun">Runs a seed again; null where it did not come to its end in time.</param>
@@ -51,7 +51,7 @@ internal sealed class Succession(IReadOnlyList<Batch> batches, Ledger ledger, st
         var adopted = former.Where(it => !_changed.Contains(it.Batch.Key) && (!differs || IsSampled(it.Runs))).ToList();
         if (_equal.Count == 0 || adopted.Count == 0)
         {
-            tell(_changed.Count > 0 ? "Nothing is carried over." : Invariant($"The shortest run took longer than the budget of {budget.TotalMinutes:0.##} min: nothing is carried over. Give it more with --budget."));
+            tell(former.Exists(it => _changed.Contains(it.Batch.Key)) ? "Nothing is carried over." : Invariant($"The shortest run took longer than the budget of {budget.TotalMinutes:0.##} min: nothing is carried over. Give it more with --budget."));
             return false;
         }
         var runs = adopted.SelectMany(it => it.Runs).ToList();

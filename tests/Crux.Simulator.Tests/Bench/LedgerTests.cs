@@ -104,6 +104,19 @@ public sealed class LedgerTests : IDisposable
         Assert.Single(Open().FormerOf(all[3], "former"));
     }
 
+    /// <summary>Whoever ran the changed scenarios first left no difference to be found, and what nobody had looked at was adopted.</summary>
+    [Theory, InlineData("trace of 1", 1), InlineData("another", 0)]
+    public void A_difference_among_the_runs_of_this_code_itself_counts_too(string trace, int adopted)
+    {
+        var large = new Batch("large 8 0", _batch.Scenario, 5, new(StringComparer.Ordinal) { [Settled] = run => run.FullViewSeconds });
+        Former(1);
+        Open("former").Add(Run(1) with { Code = Code("former"), Batch = "other 8 0" });
+        Open("former").Add(Run(1) with { Code = Code("former"), Batch = large.Key, WallSeconds = 3_600 });
+        Open().Add(Run(1) with { Batch = "other 8 0", Trace = trace });
+        Assert.True(new Succession([_batch, large], Open(), "former", CodeIdentity.OfSources, TimeSpan.FromMinutes(1)).Carry((_, seed, _) => Run(seed), _told.Add));
+        Assert.Equal(adopted, Open().Of(large).Count);
+    }
+
     [Fact]
     public void What_was_carried_over_twice_still_names_the_code_that_ran_again_and_what_changed_on_the_way()
     {
