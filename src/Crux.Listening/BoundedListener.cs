@@ -7,7 +7,7 @@ namespace Crux.Listening;
 /// Hands a connection to Kestrel only when it has a place, and accepts no other meanwhile: those wait in the kernel, where they cost this process nothing.
 /// Kestrel's own limit accepts first and closes later, and a flood outruns that.
 /// </summary>
-internal sealed class BoundedListener(IConnectionListener inner, ConnectionPlaces places, ListenerReporter reporter) : IConnectionListener
+internal sealed class BoundedListener(IConnectionListener inner, ConnectionPlaces places, Turnstile? turnstile, ListenerReporter reporter) : IConnectionListener
 {
     private readonly CancellationTokenSource _unbound = new();
 
@@ -15,6 +15,8 @@ internal sealed class BoundedListener(IConnectionListener inner, ConnectionPlace
 
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
     {
+        if (turnstile is not null && !await turnstile.PassAsync(_unbound.Token))
+            return null;
         // The connection first: a port where nobody calls must not keep a place from the others.
         if (await inner.AcceptAsync(cancellationToken) is not { } connection)
             return null;

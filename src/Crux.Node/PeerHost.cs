@@ -30,6 +30,7 @@ internal sealed class PeerHost : IAsyncDisposable
     private static readonly TimeSpan KeepAliveDelay = TimeSpan.FromSeconds(45);
     private static readonly TimeSpan KeepAliveLimit = TimeSpan.FromSeconds(5);
 
+    private readonly Turnstile _turnstile = new();
     private readonly NetAddress _address;
     private readonly PeerTls _tls;
     private readonly PeerConnections _connections;
@@ -41,16 +42,7 @@ internal sealed class PeerHost : IAsyncDisposable
         Action<IServiceCollection> services, Action<IEndpointRouteBuilder> map)
     {
         (_address, _tls, _connections, _operators) = (address, tls, connections, operators);
-        var handshake = new TlsHandshakeCallbackOptions
-        {
-            OnConnection = async context =>
-            {
-                await door.EnterAsync(context.Connection.RemoteEndPoint, context.CancellationToken);
-                context.Connection.Features.Get<MeteredHandshake>()?.ThrowIfOverdrawn();
-                return tls.Server;
-            },
-            HandshakeTimeout = HandshakeLimit,
-        };
+        var handshake = new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(tls.Server), HandshakeTimeout = HandshakeLimit };
         _host = new GrpcHost(
             loggers,
             port,
@@ -58,10 +50,11 @@ internal sealed class PeerHost : IAsyncDisposable
             {
                 kestrel.Limits.Http2.KeepAlivePingDelay = KeepAliveDelay;
                 kestrel.Limits.Http2.KeepAlivePingTimeout = KeepAliveLimit;
-                kestrel.Listen(new BoundedEndPoint(address.ToEndPoint(), new ConnectionPlaces(places)), listen =>
+                kestrel.Listen(new BoundedEndPoint(address.ToEndPoint(), new ConnectionPlaces(places)) { Turnstile = _turnstile }, listen =>
                 {
                     listen.Protocols = HttpProtocols.Http2;
                     listen.Use(next => connection => guard.LetInAsync(connection, next, address.ToEndPoint()));
+                    listen.Use(next => connection => WaitInLineAsync(connection, door, next));
                     listen.UseHttps(handshake);
                     listen.Use(Track);
                     listen.Use(GrpcHost.LetGo);
@@ -112,6 +105,14 @@ internal sealed class PeerHost : IAsyncDisposable
     private static NodeStartException Explain(NetAddress address, Exception problem) => problem is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse }
         ? new($"TCP {address} is in use: another fulcrum, or another program, has it. `ss -tlpn 'sport = {address.Port}'` names it; stop it, or give another --port or --address.", problem)
         : new($"TCP {address} can't be opened: {problem.Message} Give another --port or --address.", problem);
+
+    // Before the handshake's time counts. Through the turnstile once more, for the door opens to hundreds in one moment.
+    private async Task WaitInLineAsync(ConnectionContext connection, PeerDoor door, ConnectionDelegate next)
+    {
+        await door.EnterAsync(connection.RemoteEndPoint, connection.ConnectionClosed);
+        if (await _turnstile.PassAsync(connection.ConnectionClosed))
+            await next(connection);
+    }
 
     private ConnectionDelegate Track(ConnectionDelegate next) => async connection =>
     {

@@ -7,6 +7,12 @@ namespace Crux.Services;
 public interface IPeers
 {
     /// <summary>
+    /// How long a connection waits for its handshake. A new leader has hundreds in line, and who leaves the line wastes the work that
+    /// is then done for it (docs/adr/0073).
+    /// </summary>
+    static readonly TimeSpan TurnLimit = TimeSpan.FromSeconds(30);
+
+    /// <summary>
     /// A call invoker to the peer services of <paramref name="member"/>. Nothing connects before the first call; a call to a node
     /// that is away fails with UNAVAILABLE, one to a node that is not the one meant with INTERNAL.
     /// </summary>

@@ -32,6 +32,24 @@ public sealed class BoundedListenerTests
         Assert.Equal(second.LocalEndPoint, taken!.RemoteEndPoint);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_connection_stays_in_the_kernel_while_another_waits_at_the_turnstile(bool isStopped)
+    {
+        var (turnstile, work) = (new Turnstile(), new HeldWork());
+        await using var listener = await ListenAsync(new(1), turnstile);
+        using var client = await ConnectAsync(listener);
+        _ = work.Begin(() => turnstile.PassAsync(Cancel).AsTask());
+
+        var next = listener.AcceptAsync(Cancel).AsTask();
+        Assert.False(next.IsCompleted);
+        if (isStopped)
+            await listener.UnbindAsync(Cancel);
+        else
+            work.DoNext();
+        await using var taken = await next.WaitAsync(Patience, Cancel);
+        Assert.Equal(isStopped, taken is null);
+    }
+
     [Fact]
     public async Task A_listener_that_is_full_can_be_stopped()
     {
@@ -77,8 +95,8 @@ public sealed class BoundedListenerTests
         Assert.Equal(0, places.Free.CurrentCount);
     }
 
-    private static ValueTask<IConnectionListener> ListenAsync(ConnectionPlaces places) =>
-        new BoundedTransport(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance).BindAsync(new BoundedEndPoint(new(IPAddress.Loopback, 0), places), Cancel);
+    private static ValueTask<IConnectionListener> ListenAsync(ConnectionPlaces places, Turnstile? turnstile = null) =>
+        new BoundedTransport(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance).BindAsync(new BoundedEndPoint(new(IPAddress.Loopback, 0), places) { Turnstile = turnstile }, Cancel);
 
     private static async Task<Socket> ConnectAsync(IConnectionListener listener)
     {

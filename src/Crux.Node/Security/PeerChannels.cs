@@ -18,10 +18,12 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
     /// <summary>The largest message taken from a peer. All that is long comes in parts of a few megabytes at most; what is made of one may take a hundred times as much.</summary>
     public const int MaxMessageBytes = 8 << 20;
 
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
+    // Until the other's kernel has taken the connection, to give up and come again costs that node nothing.
+    private static readonly TimeSpan ReachLimit = TimeSpan.FromSeconds(2);
     // Whoever dies is found out by the flock, in less time. This finds what only a connection suffers from, such as a firewall that forgot it.
     private static readonly TimeSpan KeepAliveDelay = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan KeepAliveTimeout = TimeSpan.FromSeconds(3);
+    // A leader that is slow to answer is not helped by thousands who hang up and shake hands again.
+    private static readonly TimeSpan KeepAliveTimeout = TimeSpan.FromSeconds(20);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeId, Peer> _peers = [];
@@ -121,12 +123,12 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
             UseProxy = false,
             AllowAutoRedirect = false,
             UseCookies = false,
-            ConnectTimeout = ConnectTimeout,
+            ConnectTimeout = IPeers.TurnLimit,
             KeepAlivePingDelay = KeepAliveDelay,
             KeepAlivePingTimeout = KeepAliveTimeout,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             SslOptions = tls.ClientFor(member.Id),
-            ConnectCallback = async (_, cancellation) => new NetworkStream(await network.ConnectAsync(own, member.Address, cancellation), ownsSocket: true),
+            ConnectCallback = (_, cancellation) => ReachAsync(member.Address, cancellation),
         };
         var channel = GrpcChannel.ForAddress($"https://{member.Address}", new GrpcChannelOptions
         {
@@ -135,6 +137,20 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
             MaxReceiveMessageSize = MaxMessageBytes,
         });
         return new Peer(member.Id, member.Incarnation, member.Address, channel, channel.CreateCallInvoker());
+    }
+
+    private async ValueTask<Stream> ReachAsync(NetAddress address, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(ReachLimit);
+        try
+        {
+            return new NetworkStream(await network.ConnectAsync(own, address, limit.Token), ownsSocket: true);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new SocketException((int)SocketError.TimedOut);
+        }
     }
 
     private sealed class Peer(NodeId node, uint incarnation, NetAddress address, GrpcChannel channel, CallInvoker invoker)

@@ -10,7 +10,7 @@ internal sealed class LeaderPace
     /// <summary>The wait for the first leader is spread over this; twice as long for each that follows within <see cref="Calm"/>.</summary>
     public static readonly TimeSpan FirstSpread = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>And so much longer for each member: some thousand handshakes a second is what one steward bears.</summary>
+    /// <summary>And so much longer for each member. Where the steward is slower than that, they stand in line at its port.</summary>
     public static readonly TimeSpan SpreadPerMember = TimeSpan.FromMilliseconds(1);
 
     /// <summary>No wait is spread over more.</summary>

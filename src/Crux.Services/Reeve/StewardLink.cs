@@ -20,8 +20,8 @@ internal sealed class StewardLink(
     /// <summary>How many reports may wait for a slow steward.</summary>
     public const int MaxWaitingReports = 16_384;
 
-    /// <summary>How long a leader may take until its first word on a stream.</summary>
-    public static readonly TimeSpan FirstWordLimit = TimeSpan.FromSeconds(5);
+    /// <summary>How long a leader may take until its first word on a stream, the wait for a handshake included.</summary>
+    public static readonly TimeSpan FirstWordLimit = IPeers.TurnLimit + TimeSpan.FromSeconds(5);
 
     /// <summary>One who says that it does not lead is asked again only after so many of the usual pauses: this node hears of the next leader by itself.</summary>
     public const int PausesAfterRefusal = 20;

@@ -90,6 +90,27 @@ public sealed class PeerTests : IAsyncDisposable
         Assert.Contains(failed.StatusCode, (StatusCode[])[StatusCode.Unavailable, StatusCode.Cancelled]);
     }
 
+    /// <summary>Both gave up after 2 s, and a leader with more than 2 s of handshakes to do finished none, ever.</summary>
+    [Fact]
+    public async Task A_caller_that_stands_in_line_outwaits_a_later_one_for_whom_there_is_no_room()
+    {
+        var (server, caller) = (Identity("server"), Identity("caller"));
+        using var busy = new TcpListener(_flock.AddressOf(1).ToEndPoint());
+        // The kernel keeps one more than it is told.
+        busy.Start(backlog: 0);
+        var first = Call(caller, MemberOf(server, 1));
+        await Eventually.True(busy.Pending, "the first to stand in line");
+
+        Assert.Equal(StatusCode.Unavailable, await Call(caller, MemberOf(server, 1)));
+
+        await using (var tls = new SslStream(new NetworkStream(await busy.AcceptSocketAsync(Cancel), ownsSocket: true)))
+        {
+            await tls.AuthenticateAsServerAsync(PinnedCertificate.ServerOptions(server.Certificate, _ => true), Cancel);
+            Assert.True(tls.IsMutuallyAuthenticated);
+        }
+        await first;
+    }
+
     [Fact]
     public void The_leader_s_channel_is_not_closed_for_others_however_long_ago_it_was_asked_for()
     {
