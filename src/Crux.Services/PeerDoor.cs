@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 
 namespace Crux.Services;
@@ -7,6 +8,7 @@ namespace Crux.Services;
 /// knows the keys of few others, until it has to do with them. A handshake that fails costs more than this wait.
 /// </summary>
 /// <remarks>Thread-safe. Whoever connects from an address where no member lives waits for nothing, and leaves nothing behind.</remarks>
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never asked for has nothing to give back.")]
 public sealed class PeerDoor(IGroupView view, Func<IReadOnlyList<NetAddress>, Task<int>> seek)
 {
     /// <summary>Connections that wait at once; one more goes on as it is, and its node tries again.</summary>
@@ -15,6 +17,10 @@ public sealed class PeerDoor(IGroupView view, Func<IReadOnlyList<NetAddress>, Ta
     /// <summary>How long one waits: a round trip or two, and the second in which a large view is shown anew.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
+    /// <summary>Questions to the flock at once. It refuses what is too many, and an operator may have one too.</summary>
+    public const int MaxSeeking = 16;
+
+    private readonly SemaphoreSlim _seeking = new(MaxSeeking);
     private HostsOf _hosts = new(null, []);
     private int _waiting;
 
@@ -42,12 +48,25 @@ public sealed class PeerDoor(IGroupView view, Func<IReadOnlyList<NetAddress>, Ta
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         patience.CancelAfter(Patience);
-        if (await seek([host]) == 0)
+        if (await SeekAsync(host, patience.Token) == 0)
             return;
         await foreach (var snapshot in view.WatchAsync(patience.Token))
         {
             if (IsKnown(snapshot, host))
                 return;
+        }
+    }
+
+    private async Task<int> SeekAsync(NetAddress host, CancellationToken cancellation)
+    {
+        await _seeking.WaitAsync(cancellation);
+        try
+        {
+            return await seek([host]);
+        }
+        finally
+        {
+            _seeking.Release();
         }
     }
 
