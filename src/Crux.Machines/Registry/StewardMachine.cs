@@ -12,7 +12,7 @@ public sealed class StewardMachine
     private readonly StewardOptions _options;
     private readonly Admission _admission;
     private readonly GroupToken _token;
-    private readonly Instant _readyBy;
+    private readonly Instant _began;
     private readonly Roster _roster = new();
     private readonly EntryCache _table = new();
     private readonly Announcements _announcements;
@@ -20,6 +20,7 @@ public sealed class StewardMachine
     private readonly SharedNames _names = new();
     private readonly Isolation _isolation;
     private GroupSnapshot _view;
+    private Instant _readyBy;
     private bool _isRebuilding = true;
 
     /// <summary>A steward that begins to lead, under the view's token, with what its node knew before.</summary>
@@ -27,7 +28,7 @@ public sealed class StewardMachine
     {
         (_view, _token, _options) = (view, view.Token, options);
         (_admission, _isolation) = (new Admission(options), new Isolation(options.IsolationLimit));
-        _readyBy = now + options.RebuildTime(view.Size);
+        (_began, _readyBy) = (now, now + options.RebuildTime(view.Size));
         Phase = inheritance is null ? StewardPhase.Rebuilding : StewardPhase.Ready;
         _announcements = new Announcements(_token, _table, options.GatherPeriod, gathers: inheritance is null);
         foreach (var entry in (inheritance?.Entries ?? []).Where(entry => entry.Group == view.Group && (view.Find(entry.Node) is not null || view.MayBeUnnamed(entry.Node))).Take(options.MaxEntries))
@@ -183,6 +184,9 @@ public sealed class StewardMachine
 
     private void Confirm(Instant now, Attendance reeve, ulong sequence, ulong life, TimeSpan age)
     {
+        // While reeves keep coming, the rest are likely to stand in line for their handshakes.
+        if (!reeve.IsHeard)
+            _readyBy = Instant.Min(now + _options.RebuildTime(_view.Size), _began + _options.LongestRebuildTime(_view.Size));
         reeve.Life = life;
         reeve.IsYoungUntil = now + (_options.RestartGrace - age);
         reeve.Entries.Sequence = sequence;

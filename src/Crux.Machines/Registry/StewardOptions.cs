@@ -5,8 +5,11 @@ namespace Crux.Machines.Registry;
 /// <summary>How a steward keeps the registry.</summary>
 public sealed record StewardOptions
 {
+    // A reeve costs its steward some 15 ms of processor time: this is enough with a third of a core.
+    private const int LongestRebuildFactor = 50;
+
     /// <summary>
-    /// How long a new steward waits for the reeves of its view before it answers in full without the missing ones.
+    /// How long a new steward waits for the next reeve of its view before it answers in full without the missing ones.
     /// Default 3 s; from 10 ms to 10 min.
     /// </summary>
     [TimeSpanRange("00:00:00.010", "00:10:00")]
@@ -47,6 +50,9 @@ public sealed record StewardOptions
     [Range(1, 100_000)]
     public int MaxApisPerReeve { get; set; } = 8_192;
 
-    /// <summary>How long the reeves of so many members have.</summary>
+    /// <summary>How long the reeves of so many members have in all, however steadily they come.</summary>
+    public TimeSpan LongestRebuildTime(int members) => RebuildTime(LongestRebuildFactor * members);
+
+    /// <summary>How long they have after the last one that came.</summary>
     internal TimeSpan RebuildTime(int members) => RebuildLimit + (RebuildLimitPerMember * members);
 }

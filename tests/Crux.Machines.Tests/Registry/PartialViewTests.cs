@@ -42,6 +42,24 @@ public sealed class PartialViewTests
         Assert.Equal([Group.Id(4)], _outbox.News.Select(news => news.Entry.Node));
     }
 
+    /// <summary>It gave them a millisecond each, a handshake takes several, and so it dropped what most of them ran. Here a lull is 8 s, and the end 253 s.</summary>
+    [Theory]
+    [InlineData(10, true, 58)]
+    [InlineData(50, true, 253)]
+    [InlineData(10, false, 13)]
+    public void What_was_inherited_stays_while_new_reeves_keep_coming_and_not_for_ever(int comings, bool areNew, int keptSeconds)
+    {
+        var steward = new StewardMachine(Start, View([.. Enumerable.Range(1, 50)]), new StewardOptions(), new([Group.Entry(99, "web1_1")]));
+        for (var second = 1; second <= keptSeconds; second++)
+        {
+            Assert.Single(steward.Entries);
+            if (second % 5 == 0 && second / 5 <= comings)
+                Attend(steward, areNew ? second / 5 : 1, TimeSpan.FromSeconds(second));
+            steward.Tick(Start + TimeSpan.FromSeconds(second), _outbox);
+        }
+        Assert.Empty(steward.Entries);
+    }
+
     /// <summary>It said that there was nothing, and that this was all.</summary>
     [Theory, InlineData(true), InlineData(false)]
     public void An_answer_is_not_complete_while_the_key_of_an_instance_s_node_may_still_come(bool isMember)
@@ -76,9 +94,9 @@ public sealed class PartialViewTests
 
     private static GroupSnapshot View(params int[] named) => Group.Of([.. named.Select(number => Group.Node(number))]) with { Size = Size, Leader = Group.Id(1), Token = Token };
 
-    private void Attend(StewardMachine steward, int number)
+    private void Attend(StewardMachine steward, int number, TimeSpan after = default)
     {
-        Assert.True(steward.Open(Start, (ulong)number, Group.Id(number), _outbox));
-        steward.Receive(Start, (ulong)number, new SnapshotReport([], 0), _outbox);
+        Assert.True(steward.Open(Start + after, (ulong)number, Group.Id(number), _outbox));
+        steward.Receive(Start + after, (ulong)number, new SnapshotReport([], 0), _outbox);
     }
 }
