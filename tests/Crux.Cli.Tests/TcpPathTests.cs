@@ -20,6 +20,19 @@ public sealed class TcpPathTests
         Assert.Contains(remedy, finding.GetProperty("remedy").GetString(), StringComparison.Ordinal);
     }
 
+    [Theory, InlineData("doctor", 10_000, true), InlineData("doctor node2", 10_000, true), InlineData("doctor", 10, false)]
+    public async Task Among_thousands_it_may_only_stand_in_line(string command, int members, bool isSaid)
+    {
+        await using var node = new StaticNode();
+        State(node, ProbeOutcome.Silence, StewardState.Absent);
+        node.View.Start(view => view with { Size = members });
+        await node.ListenAsync();
+        node.Time.Advance(TimeSpan.FromMinutes(1));
+        var told = (await node.RunAsync(command.Split(' '))).Out;
+        Assert.Contains("(no-steward)", told, StringComparison.Ordinal);
+        Assert.Equal(isSaid, told.Contains("stand in line", StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData(ProbeOutcome.Silence, "no-tcp")]
     [InlineData(ProbeOutcome.Forbidden, "no-tcp")]

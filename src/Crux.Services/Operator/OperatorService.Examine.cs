@@ -21,7 +21,7 @@ internal sealed partial class OperatorService
         var received = (long)traffic.Read().DatagramsReceived;
         // Side by side: one after the other they may take longer than crux waits.
         var lines = isMember ? orders.TestLinesAsync(null, context.CancellationToken) : Task.FromResult<IReadOnlyList<LineReport>>([]);
-        var slow = await AtDesk(Task.WhenAll(WhyUnservedAsync(unserving, context), isMember ? heldUp.FindAsync(held, view, context.CancellationToken) : Task.FromResult<Finding?>(null)));
+        var slow = await AtDesk(Task.WhenAll(WhyUnservedAsync(unserving, view.Size, context), isMember ? heldUp.FindAsync(held, view, context.CancellationToken) : Task.FromResult<Finding?>(null)));
         var ofLines = isMember ? LossyLines.OfSelf(await AtDesk(lines), standing, view).ToList() : [];
         return Tell(
         [
@@ -55,7 +55,7 @@ internal sealed partial class OperatorService
         var (standing, held, isMember, unserving) = await ReadSignsAsync(view, context);
         var translated = AddressTranslation.Of(address, probe, standing, view, at => WasMember(at, view));
         var finding = unserving?.Address == address && unserving.Id != node.Id
-            ? TcpPath.OfSteward(unserving, probe)
+            ? TcpPath.OrInLine(TcpPath.OfSteward(unserving, probe), view.Size, chronicle.LeaderFor)
             : Doctor.OfAddress(
                 address, probe, view, standing, held, node, chronicle.LastHeardOf, chronicle.Missing(view, gone => gone.Address == address), translated, (long)traffic.Read().DatagramsReceived);
         // Why nothing at all comes back, that finding knows better.
@@ -100,10 +100,13 @@ internal sealed partial class OperatorService
         return (standing, held, isMember, isMember ? TcpPath.LeaderOutOfReach(view, registry.Steward, chronicle.LeaderFor) : null);
     }
 
-    private async Task<Finding?> WhyUnservedAsync(Member? leader, ServerCallContext context) =>
-        leader is null ? null
-        : leader.Id == node.Id ? TcpPath.OfOwnSteward(leader)
-        : TcpPath.OfSteward(leader, await orders.ProbeAsync(leader.Address, context.CancellationToken));
+    private async Task<Finding?> WhyUnservedAsync(Member? leader, int members, ServerCallContext context)
+    {
+        if (leader is null)
+            return null;
+        var finding = leader.Id == node.Id ? TcpPath.OfOwnSteward(leader) : TcpPath.OfSteward(leader, await orders.ProbeAsync(leader.Address, context.CancellationToken));
+        return TcpPath.OrInLine(finding, members, chronicle.LeaderFor);
+    }
 
     private bool WasMember(NetAddress at, GroupSnapshot view) => chronicle.Missing(view, gone => gone.Address == at) is not null;
 

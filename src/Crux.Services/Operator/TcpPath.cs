@@ -1,4 +1,5 @@
 using Crux.Machines.Flock.Events;
+using Crux.Machines.Registry;
 using Crux.Protos;
 
 namespace Crux.Services.Operator;
@@ -35,6 +36,11 @@ internal static class TcpPath
     /// <summary>The same where this node leads: its reeve goes to its steward by TCP like any other.</summary>
     public static Finding OfOwnSteward(Member self) => new("no-steward", true, "This node leads, and does not reach its own steward.",
         $"Allow TCP port {self.Address.Port} into this machine, also from itself: 'nft list ruleset' shows what forbids it. If nothing does, see whether it gets processor time.");
+
+    /// <summary>Either of those, with a word more while so many members may still stand in line at a new leader: that looks like a firewall, or a wrong MTU.</summary>
+    public static Finding OrInLine(Finding finding, int members, TimeSpan leaderFor) => new StewardOptions().LongestRebuildTime(members) - leaderFor is { Ticks: > 0 } left
+        ? finding with { Remedy = $"If the leader is new, its {members} members may still stand in line there: give it up to {Math.Ceiling(left.TotalSeconds)} s. {finding.Remedy}" }
+        : finding;
 
     /// <summary>What to say where this node has given up the lead of late; null where it hasn't.</summary>
     public static Finding? OfSteppedDown(FlockStanding standing, NodeFacts node) => standing.Election is { } election && standing.ReadAt < election.ReluctantUntil
