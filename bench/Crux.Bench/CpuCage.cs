@@ -37,8 +37,16 @@ internal sealed class CpuCage : IDisposable
         if (_group is null)
             return node.Host.Start(name, Programs.Load, [.. arguments, "--cpu-percent", $"{_percent}"]);
         var process = node.Host.Start(name, Programs.Load, arguments);
-        File.WriteAllText(Path.Combine(_group, "cgroup.procs"), $"{process.Pid}");
+        TryHold(process.Pid);
         return process;
+    }
+
+    /// <summary>Holds any process to the limit; false where there is no cgroup.</summary>
+    public bool TryHold(int pid)
+    {
+        if (_group is not null)
+            File.WriteAllText(Path.Combine(_group, "cgroup.procs"), $"{pid}");
+        return _group is not null;
     }
 
     public void Dispose()

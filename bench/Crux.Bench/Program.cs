@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Crux.Bench;
 using Crux.Bench.Etcd;
+using Crux.Bench.Stampede;
 using Crux.System.Load;
 using Crux.System.Tests.Lab;
 
@@ -9,6 +10,8 @@ if (args is [RegistryWatchers.Verb, var count])
     return await RegistryWatchers.RunAsync(int.Parse(count, CultureInfo.InvariantCulture));
 if (args is [PeerRegistry.Verb, .. var words])
     return await PeerRegistry.RunAsync(words);
+if (args is [StampedeLeader.Verb])
+    return await StampedeLeader.RunAsync();
 Bench[] benches =
 [
     ColdStart.Bench,
@@ -19,6 +22,7 @@ Bench[] benches =
     Lookup.Bench,
     RuleCost.Bench,
     RegistryScale.Bench,
+    StampedeRun.Bench,
     Revocation.Bench,
     RevokedStreams.Bench,
     KeyRotations.Bench,

@@ -11,7 +11,8 @@ internal sealed class NodeIdentity : IDisposable
     private readonly ECDsa _key;
     private readonly ECDsa _statementKey;
 
-    private NodeIdentity(ECDsa key)
+    /// <summary>Owns <paramref name="key"/>, a P-256 key with its private part.</summary>
+    public NodeIdentity(ECDsa key)
     {
         _key = key;
         PublicKey = key.ExportSubjectPublicKeyInfo();

@@ -1,0 +1,74 @@
+using System.Diagnostics;
+using static System.FormattableString;
+
+namespace Crux.Bench.Stampede;
+
+/// <summary>All members of a large flock turn to a new leader, faster than it can shake hands.</summary>
+internal static class StampedeRun
+{
+    // Three times what the leader's kernel keeps in line. Ten thousand that try in one process starve each other, and leave the leader idle.
+    private const int MostTrying = 1_500;
+
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(8);
+    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ProgressPeriod = TimeSpan.FromSeconds(15);
+
+    public static Bench Bench { get; } = new(
+        "stampede",
+        "A node's port and steward in one process, held to a share of a core. In another, members with a key, an address, a reeve and channels each, as fulcrum makes them, "
+        + "hear that it leads: 1,500 in one moment, and of the rest one for each that attends. There is no flock and no service.",
+        async cancellationToken =>
+            [await RunAsync(150, percent: 20, cancellationToken), await RunAsync(1_000, percent: 20, cancellationToken), await RunAsync(10_000, percent: 50, cancellationToken)]);
+
+    private static async Task<Row> RunAsync(int count, int percent, CancellationToken cancellationToken)
+    {
+        using var cage = new CpuCage(percent);
+        using var process = Process.Start(new ProcessStartInfo(Environment.ProcessPath!, [StampedeLeader.Verb]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        List<StampedeMember> members = [];
+        try
+        {
+            Console.WriteLine(Invariant($"    making {count:N0} members"));
+            members.AddRange(Enumerable.Range(1, count).AsParallel().AsOrdered().WithCancellation(cancellationToken).Select(number => new StampedeMember(number)));
+            await process.StandardInput.WriteLineAsync(string.Join(' ', members.Select(member => member.Id)));
+            var id = await process.StandardOutput.ReadLineAsync(cancellationToken) ?? throw new InvalidOperationException("The leader's process has ended.");
+            var leader = StampedeLeader.MemberOf(RegistrySockets.IdOf(id), 0);
+            members.AsParallel().WithCancellation(cancellationToken).ForAll(member => member.Prepare(leader));
+            var share = cage.TryHold(process.Id) ? Invariant($"{percent} % of a core") : "all that it can get, for no cgroup could be made";
+
+            var (before, clock) = (process.TotalProcessorTime, Stopwatch.StartNew());
+            // On a thread of its own: the members fill the pool.
+            var attending = await Task.Factory.StartNew(() => Play(members, leader, clock, cancellationToken), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            process.Refresh();
+            return new(
+                Invariant($"{count:N0} members; the leader has {share}"),
+                Invariant($"{attending:N0} attend after {clock.Elapsed.TotalSeconds:0} s; the leader spent {(process.TotalProcessorTime - before).TotalMilliseconds / count:0.0} ms a member, and held {process.PeakWorkingSet64 >> 20} MiB at most"),
+                Invariant($"all within {Limit.TotalSeconds} s"),
+                attending == count);
+        }
+        finally
+        {
+            await Task.WhenAll(members.Select(member => member.DisposeAsync().AsTask()));
+            process.Kill();
+            await process.WaitForExitAsync(CancellationToken.None);
+        }
+    }
+
+    // Gives how many attend in the end.
+    private static int Play(List<StampedeMember> members, Member leader, Stopwatch clock, CancellationToken cancellationToken)
+    {
+        var told = 0;
+        for (var progressDue = ProgressPeriod; ; cancellationToken.WaitHandle.WaitOne(Look))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var attending = members.Count(member => member.Attends);
+            if (attending == members.Count || clock.Elapsed >= Limit)
+                return attending;
+            for (; told < Math.Min(members.Count, attending + MostTrying); told++)
+                members[told].Follow(leader, members.Count + 1);
+            if (clock.Elapsed < progressDue)
+                continue;
+            progressDue += ProgressPeriod;
+            Console.WriteLine(Invariant($"    {attending:N0} after {clock.Elapsed.TotalSeconds:0} s"));
+        }
+    }
+}
