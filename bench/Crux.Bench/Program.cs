@@ -10,8 +10,8 @@ if (args is [RegistryWatchers.Verb, var count])
     return await RegistryWatchers.RunAsync(int.Parse(count, CultureInfo.InvariantCulture));
 if (args is [PeerRegistry.Verb, .. var words])
     return await PeerRegistry.RunAsync(words);
-if (args is [StampedeLeader.Verb])
-    return await StampedeLeader.RunAsync();
+if (args is [StampedeLeader.Verb, var isBusy])
+    return await StampedeLeader.RunAsync(bool.Parse(isBusy));
 Bench[] benches =
 [
     ColdStart.Bench,

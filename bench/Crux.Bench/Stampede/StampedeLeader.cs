@@ -16,7 +16,9 @@ internal static class StampedeLeader
 {
     public const string Verb = "stampede-leader";
 
-    public static async Task<int> RunAsync()
+    private const int Jobs = 32;
+
+    public static async Task<int> RunAsync(bool isBusy)
     {
         using var identity = new NodeIdentity(ECDsa.Create(ECCurve.NamedCurves.nistP256));
         var ids = (Console.ReadLine() ?? "").Split(' ').Select(RegistrySockets.IdOf).Prepend(identity.Id);
@@ -32,6 +34,8 @@ internal static class StampedeLeader
         steward.Start();
         await host.StartAsync(CancellationToken.None);
         Console.WriteLine(identity.Id);
+        for (var job = 0; isBusy && job < Jobs; job++)
+            _ = WorkAsync();
         // Not on the pool, whose threads are what is measured.
         await Task.Factory.StartNew(Console.In.ReadToEnd, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         return 0;
@@ -41,4 +45,15 @@ internal static class StampedeLeader
     public static Member MemberOf(NodeId id, int number) => new() { Id = id, Name = id.Brief, Address = NetAddress.V4(0x7F50_0001 + (uint)number, 23123), Incarnation = 1 };
 
     public static GroupSnapshot LedBy(NodeId leader, GroupSnapshot view) => view with { Leader = leader, Grade = LeaderGrade.Fenced, Token = new GroupToken(1, 1, 0) };
+
+    // About a tenth of a millisecond at a time, until the process ends.
+    private static async Task WorkAsync()
+    {
+        var bytes = new byte[32 * 1024];
+        while (true)
+        {
+            await Task.Yield();
+            SHA512.HashData(bytes);
+        }
+    }
 }

@@ -10,20 +10,28 @@ internal static class StampedeRun
     private const int MostTrying = 1_500;
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(8);
+    // For the stranger, so that he is first in line.
+    private static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromSeconds(15);
 
     public static Bench Bench { get; } = new(
         "stampede",
         "A node's port and steward in one process, held to a share of a core. In another, members with a key, an address, a reeve and channels each, as fulcrum makes them, "
-        + "hear that it leads: 1,500 in one moment, and of the rest one for each that attends. There is no flock and no service.",
+        + "hear that it leads: 1,500 in one moment, and of the rest one for each that attends. There is no flock and no service. A busy leader always has 32 small jobs on its thread pool.",
         async cancellationToken =>
-            [await RunAsync(150, percent: 20, cancellationToken), await RunAsync(1_000, percent: 20, cancellationToken), await RunAsync(10_000, percent: 50, cancellationToken)]);
+        [
+            await RunAsync(10, percent: 20, isBusy: true, knocks: 0, cancellationToken),
+            await RunAsync(10, percent: 20, isBusy: true, knocks: 2_000, cancellationToken),
+            await RunAsync(150, percent: 20, isBusy: false, knocks: 0, cancellationToken),
+            await RunAsync(1_000, percent: 20, isBusy: false, knocks: 0, cancellationToken),
+            await RunAsync(10_000, percent: 50, isBusy: false, knocks: 0, cancellationToken),
+        ]);
 
-    private static async Task<Row> RunAsync(int count, int percent, CancellationToken cancellationToken)
+    private static async Task<Row> RunAsync(int count, int percent, bool isBusy, int knocks, CancellationToken cancellationToken)
     {
         using var cage = new CpuCage(percent);
-        using var process = Process.Start(new ProcessStartInfo(Environment.ProcessPath!, [StampedeLeader.Verb]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        using var process = Process.Start(new ProcessStartInfo(Environment.ProcessPath!, [StampedeLeader.Verb, isBusy.ToString()]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
         List<StampedeMember> members = [];
         try
         {
@@ -35,12 +43,15 @@ internal static class StampedeRun
             members.AsParallel().WithCancellation(cancellationToken).ForAll(member => member.Prepare(leader));
             var share = cage.TryHold(process.Id) ? Invariant($"{percent} % of a core") : "all that it can get, for no cgroup could be made";
 
+            using var stranger = knocks > 0 ? new Knocker(leader.Address, knocks) : null;
+            if (stranger is not null)
+                await Task.Delay(HeadStart, cancellationToken);
             var (before, clock) = (process.TotalProcessorTime, Stopwatch.StartNew());
             // On a thread of its own: the members fill the pool.
             var attending = await Task.Factory.StartNew(() => Play(members, leader, clock, cancellationToken), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             process.Refresh();
             return new(
-                Invariant($"{count:N0} members; the leader has {share}"),
+                Invariant($"{count:N0} members; the leader {(isBusy ? "is busy and " : "")}has {share}") + (knocks > 0 ? Invariant($"; a stranger connects {knocks:N0} times a second") : ""),
                 Invariant($"{attending:N0} attend after {clock.Elapsed.TotalSeconds:0} s; the leader spent {(process.TotalProcessorTime - before).TotalMilliseconds / count:0.0} ms a member, and held {process.PeakWorkingSet64 >> 20} MiB at most"),
                 Invariant($"all within {Limit.TotalSeconds} s"),
                 attending == count);
