@@ -7,7 +7,7 @@ namespace Crux.Listening;
 /// Hands a connection to Kestrel only when it has a place, and accepts no other meanwhile: those wait in the kernel, where they cost this process nothing.
 /// Kestrel's own limit accepts first and closes later, and a flood outruns that.
 /// </summary>
-internal sealed class BoundedListener(IConnectionListener inner, ConnectionPlaces places, Turnstile? turnstile, ListenerReporter reporter) : IConnectionListener
+internal sealed class BoundedListener(IConnectionListener inner, ConnectionPlaces places, AcceptPace? pace, ListenerReporter reporter) : IConnectionListener
 {
     private readonly CancellationTokenSource _unbound = new();
 
@@ -15,11 +15,12 @@ internal sealed class BoundedListener(IConnectionListener inner, ConnectionPlace
 
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
     {
-        if (turnstile is not null && !await turnstile.PassAsync(_unbound.Token))
+        if (pace is not null && !await pace.WaitAsync(_unbound.Token))
             return null;
         // The connection first: a port where nobody calls must not keep a place from the others.
         if (await inner.AcceptAsync(cancellationToken) is not { } connection)
             return null;
+        pace?.Accepted(connection.RemoteEndPoint, EndPoint);
         var placed = places.Free.WaitAsync(_unbound.Token);
         if (!placed.IsCompleted)
             reporter.Full(EndPoint, places.Count);

@@ -24,7 +24,7 @@ public sealed class BoundedTransport(IOptions<SocketTransportOptions> options, I
     /// <inheritdoc/>
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
         new BoundedListener(
-            await _sockets.BindAsync(endpoint, cancellationToken), PlacesOf(endpoint)!, (endpoint as BoundedEndPoint)?.Turnstile,
+            await _sockets.BindAsync(endpoint, cancellationToken), PlacesOf(endpoint)!, (endpoint as BoundedEndPoint)?.Pace,
             new ListenerReporter(loggers.CreateLogger<BoundedListener>(), TimeProvider.System));
 
     private ConnectionPlaces? PlacesOf(EndPoint endpoint) => endpoint is UnixDomainSocketEndPoint ? UnixPlaces : (endpoint as BoundedEndPoint)?.Places;

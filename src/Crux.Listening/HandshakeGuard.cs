@@ -17,7 +17,7 @@ public sealed class HandshakeGuard(TimeProvider time, Func<TimeSpan>? threadTime
     /// does from here on, and all that it awaits, is on that source's account until the handshake is over.
     /// </summary>
     public MeteredHandshake? TryBegin(NetAddress source) =>
-        _budget.DebtOf(source) < HandshakeBudget.Burst && _room.TryEnter(source) is { } pass ? new(source, pass, _budget, threadTime ?? ThreadTime.Read) : null;
+        !IsInDebt(source) && _room.TryEnter(source) is { } pass ? new(source, pass, _budget, threadTime ?? ThreadTime.Read) : null;
 
     /// <summary>
     /// The layer below TLS: passes a connection on to <paramref name="next"/> with its <see cref="MeteredHandshake"/> among its features, or closes it
@@ -40,6 +40,15 @@ public sealed class HandshakeGuard(TimeProvider time, Func<TimeSpan>? threadTime
         }
         await next(connection);
     }
+
+    /// <summary>Whether <see cref="LetInAsync"/> would close a connection from <paramref name="remote"/> now, for what its own source has done.</summary>
+    internal bool Shuns(IPEndPoint remote, IPEndPoint bound)
+    {
+        var source = SourceOf(remote, bound);
+        return IsInDebt(source) || _room.HasHadItsShare(source);
+    }
+
+    private bool IsInDebt(NetAddress source) => _budget.DebtOf(source) >= HandshakeBudget.Burst;
 
     // Any user of this machine may speak from any of sixteen million loopback addresses. Only to a listener that is bound to one may each be a node.
     private static NetAddress SourceOf(IPEndPoint remote, IPEndPoint bound) =>

@@ -50,16 +50,19 @@ public sealed class HandshakeRoom(TimeProvider time)
         var now = time.GetTimestamp();
         lock (_gate)
         {
-            if (_under >= MaxAtOnce || !TryFind(source, now, out var account) || account.Open >= (_under < Crowded ? MaxPerSource : 1))
-                return null;
-            account.Refill(time.GetElapsedTime(account.At, now).TotalSeconds, now);
-            // What is under way may yet fail: its places are spoken for.
-            if (account.Tokens < account.Open + 1)
+            if (_under >= MaxAtOnce || !TryFind(source, now, out var account) || (_under >= Crowded && account.Open > 0) || HasHadItsShare(account, now))
                 return null;
             account.Open++;
             _under++;
             return new HandshakePass(this, source);
         }
+    }
+
+    /// <summary>Whether <paramref name="source"/> would be turned away for what it does itself. Takes no place, and opens no account.</summary>
+    internal bool HasHadItsShare(NetAddress source)
+    {
+        lock (_gate)
+            return _accounts.TryGetValue(source.WithPort(0), out var account) && HasHadItsShare(account, time.GetTimestamp());
     }
 
     internal void Leave(NetAddress source, bool succeeded)
@@ -74,6 +77,13 @@ public sealed class HandshakeRoom(TimeProvider time)
             else if (account.IsClean)
                 _accounts.Remove(source);
         }
+    }
+
+    private bool HasHadItsShare(Account account, long now)
+    {
+        account.Refill(time.GetElapsedTime(account.At, now).TotalSeconds, now);
+        // What is under way may yet fail: its places are spoken for.
+        return account.Open >= MaxPerSource || account.Tokens < account.Open + 1;
     }
 
     private bool TryFind(NetAddress source, long now, out Account account)

@@ -50,7 +50,7 @@ internal sealed class PeerHost : IAsyncDisposable
             {
                 kestrel.Limits.Http2.KeepAlivePingDelay = KeepAliveDelay;
                 kestrel.Limits.Http2.KeepAlivePingTimeout = KeepAliveLimit;
-                kestrel.Listen(new BoundedEndPoint(address.ToEndPoint(), new ConnectionPlaces(places)) { Turnstile = _turnstile }, listen =>
+                kestrel.Listen(new BoundedEndPoint(address.ToEndPoint(), new ConnectionPlaces(places)) { Pace = new(_turnstile, guard) }, listen =>
                 {
                     listen.Protocols = HttpProtocols.Http2;
                     listen.Use(next => connection => guard.LetInAsync(connection, next, address.ToEndPoint()));

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Crux.Listening.Tests;
 
@@ -36,7 +37,7 @@ public sealed class BoundedListenerTests
     public async Task A_connection_stays_in_the_kernel_while_another_waits_at_the_turnstile(bool isStopped)
     {
         var (turnstile, work) = (new Turnstile(), new HeldWork());
-        await using var listener = await ListenAsync(new(1), turnstile);
+        await using var listener = await ListenAsync(new(1), new(turnstile, new(TimeProvider.System)));
         using var client = await ConnectAsync(listener);
         _ = work.Begin(() => turnstile.PassAsync(Cancel).AsTask());
 
@@ -48,6 +49,29 @@ public sealed class BoundedListenerTests
             work.DoNext();
         await using var taken = await next.WaitAsync(Patience, Cancel);
         Assert.Equal(isStopped, taken is null);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Only_a_connection_that_will_be_closed_leaves_its_turn_to_the_next(bool isShunned)
+    {
+        var (turnstile, work) = (new Turnstile(), new HeldWork());
+        using var spender = new Spender(new FakeTimeProvider());
+        if (isShunned)
+            await spender.OverdrawAsync(NetAddress.From(IPAddress.Loopback, 0));
+        await using var listener = await ListenAsync(new(2), new(turnstile, spender.Guard));
+        using var first = await ConnectAsync(listener);
+        using var second = await ConnectAsync(listener);
+        await using var accepted = await listener.AcceptAsync(Cancel);
+        _ = work.Begin(() => turnstile.PassAsync(Cancel).AsTask());
+
+        var next = listener.AcceptAsync(Cancel).AsTask();
+        if (!isShunned)
+        {
+            Assert.False(next.IsCompleted);
+            work.DoNext();
+        }
+        await using var taken = await next.WaitAsync(Patience, Cancel);
+        Assert.Equal(second.LocalEndPoint, taken!.RemoteEndPoint);
     }
 
     [Fact]
@@ -95,8 +119,8 @@ public sealed class BoundedListenerTests
         Assert.Equal(0, places.Free.CurrentCount);
     }
 
-    private static ValueTask<IConnectionListener> ListenAsync(ConnectionPlaces places, Turnstile? turnstile = null) =>
-        new BoundedTransport(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance).BindAsync(new BoundedEndPoint(new(IPAddress.Loopback, 0), places) { Turnstile = turnstile }, Cancel);
+    private static ValueTask<IConnectionListener> ListenAsync(ConnectionPlaces places, AcceptPace? pace = null) =>
+        new BoundedTransport(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance).BindAsync(new BoundedEndPoint(new(IPAddress.Loopback, 0), places) { Pace = pace }, Cancel);
 
     private static async Task<Socket> ConnectAsync(IConnectionListener listener)
     {
