@@ -35,7 +35,7 @@ public sealed class AddressTranslationTests
     public async Task Status_blames_no_secret()
     {
         await using var node = await StaticNode.StartAsync(it => State(it, StaticNode.At(66), ProbeOutcome.Silence));
-        Assert.Contains("the last one from 10.0.0.66:23123: NotAuthentic. See 'crux doctor'.", (await node.RunAsync("status")).Out, StringComparison.Ordinal);
+        Assert.Contains("the last one from 10.0.0.66:23123: NotAuthentic (for another address or boot, damaged or forged). See 'crux doctor'.", (await node.RunAsync("status")).Out, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -303,7 +303,7 @@ public sealed class KeyTests
 
         var status = (await node.RunAsync("status")).Out;
         Assert.Contains("12 datagrams from 10.0.0.2:23123: Revoked,", status, StringComparison.Ordinal);
-        Assert.Contains("3 datagrams from 10.0.0.7:23123: Malformed,", status, StringComparison.Ordinal);
+        Assert.Contains("3 datagrams from 10.0.0.7:23123: Malformed (garbled, or a late or refused handshake),", status, StringComparison.Ordinal);
     }
 
     [Fact]

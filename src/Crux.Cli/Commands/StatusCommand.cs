@@ -2,6 +2,7 @@ using System.CommandLine;
 using Crux.Cli.Json;
 using Crux.Cli.Text;
 using Crux.Protos;
+using Crux.Services.Operator;
 
 namespace Crux.Cli.Commands;
 
@@ -63,7 +64,7 @@ internal static class StatusCommand
             Line("received", $"{Words.Number(traffic.DatagramsReceived)} datagrams, {Words.Bytes(traffic.BytesReceived)}; {Words.Number(traffic.DatagramsRejected)} rejected, {Words.Number(traffic.DatagramsDropped)} dropped");
         }
         foreach (var source in status.Unread.Take(MaxUnread))
-            Line("unread", $"{Words.Number(source.Count)} datagrams from {source.Address}: {source.Why}, the last {SpanText.Brief(source.Ago.ToTimeSpan())} ago", Tone.Warn);
+            Line("unread", $"{Words.Number(source.Count)} datagrams from {source.Address}: {UnreadReasons.Explain(source.Why)}, the last {SpanText.Brief(source.Ago.ToTimeSpan())} ago", Tone.Warn);
         if (status.Unread.Count > MaxUnread)
             Line("", $"and {status.Unread.Count - MaxUnread} more addresses; --json lists them");
         Line("id", Words.Hex(node.NodeId));

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Crux.Machines.Flock;
 using Crux.Machines.Flock.Events;
+using Crux.Services.Operator;
 using Microsoft.Extensions.Logging;
 
 namespace Crux.Node.Flock;
@@ -70,7 +71,8 @@ internal sealed partial class FlockReporter : IDisposable
             // Who stops sends the same goodbye three times.
             case DatagramRejected { Reason: RejectReason.Replay } when _replaysSinceGoodbye <= HarmlessReplays:
             case KeysInUse or OrderTaken or FlockSealed:
-                LogNews(news.Text);
+                var text = TextOf(news);
+                LogNews(text);
                 break;
             case CloneSeen clone:
                 LogCloneSeen(clone.Id, clone.Name, clone.Kept, clone.Aside);
@@ -79,7 +81,7 @@ internal sealed partial class FlockReporter : IDisposable
                 LogPutAside(aside.Id, aside.Kept);
                 break;
             default:
-                LogAlarm(news.Text);
+                LogAlarm(TextOf(news));
                 break;
         }
     }
@@ -167,6 +169,10 @@ internal sealed partial class FlockReporter : IDisposable
     public partial void LogNoPrecedence();
 
     public void Dispose() => _meter.Dispose();
+
+    private static string TextOf(FlockEvent news) => news is DatagramRejected unread
+        ? $"{unread.Count} {(unread.Count == 1 ? "datagram" : "datagrams")} could not be read, the last one from {unread.From}: {UnreadReasons.Explain(unread.Reason)}."
+        : news.Text;
 
     private static Measurement<long>[] Datagrams(ConfabCounters counters) =>
     [

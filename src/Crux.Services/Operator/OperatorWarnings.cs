@@ -46,7 +46,7 @@ internal static class OperatorWarnings
             && status.Unread.Where(source => source.Ago.ToTimeSpan() < Doctor.Recent && !IsMember(source, view)).ToList() is { Count: > 0 } recent)
         {
             yield return $"{traffic.DatagramsRejected} of {traffic.DatagramsReceived} datagrams could not be read"
-                + (recent.Any(source => Doctor.SpeaksOtherSecret(source.Why)) ? ": another secret, name or bloc is near. See 'fulcrum check'." : $", the last one from {recent[0].Address}: {recent[0].Why}. See 'crux doctor'.");
+                + (recent.Any(source => Doctor.SpeaksOtherSecret(source.Why)) ? ": another secret, name or bloc is near. See 'fulcrum check'." : $", the last one from {recent[0].Address}: {UnreadReasons.Explain(recent[0].Why)}. See 'crux doctor'.");
         }
     }
 

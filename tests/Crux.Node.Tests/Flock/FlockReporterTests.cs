@@ -18,6 +18,18 @@ public sealed class FlockReporterTests
         Assert.Equal(["Information", "Information", "Warning"], logs.Lines.Select(line => line.Split(' ')[0]));
     }
 
+    [Fact]
+    public void Every_reason_for_an_unread_datagram_comes_with_its_meaning()
+    {
+        var (logs, confab) = (new CollectedLogs(), new EndlessConfab());
+        using var reporter = new FlockReporter(logs, "new", confab, new FlockCounters(), () => throw new InvalidOperationException("Nobody reads the meter."));
+        foreach (var reason in Enum.GetValues<RejectReason>())
+        {
+            reporter.Report(new DatagramRejected(confab.Address, reason, 1));
+            Assert.Matches($@"1 datagram could not be read, .*: {reason} \(.+\)\.", logs.Lines.Last());
+        }
+    }
+
     /// <summary>Whenever a node was stopped, every member warned of a replay.</summary>
     [Fact]
     public void The_copies_of_goodbyes_are_worth_no_warning_and_replays_that_go_on_are()
