@@ -46,7 +46,7 @@ internal static class StampedeLeader
 
     public static GroupSnapshot LedBy(NodeId leader, GroupSnapshot view) => view with { Leader = leader, Grade = LeaderGrade.Fenced, Token = new GroupToken(1, 1, 0) };
 
-    // About a tenth of a millisecond at a time, until the process ends.
+    // A little at a time, until the process ends.
     private static async Task WorkAsync()
     {
         var bytes = new byte[32 * 1024];
