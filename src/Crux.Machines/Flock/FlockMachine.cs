@@ -166,8 +166,11 @@ public sealed partial class FlockMachine : IDisposable
     /// <summary>How the sealing stands.</summary>
     public SealStatus Sealing => _births.Status;
 
-    /// <summary>The other flocks of this secret that were met, the last one last.</summary>
+    /// <summary>The other flocks of this secret that were met and may be there still, the last one last.</summary>
     public IReadOnlyList<ForeignSighting> Foreigners => [.. _foreigners.Met];
+
+    /// <summary>The copies of members that were put aside and are not known to be cured, the last found last.</summary>
+    public IReadOnlyList<CloneSighting> Copies => [.. _clones.Uncured];
 
     /// <summary>What its parts share.</summary>
     internal FlockState State => _state;
@@ -196,6 +199,9 @@ public sealed partial class FlockMachine : IDisposable
 
     /// <summary>Whether somebody lives at an address, as far as this node knows, identified or not.</summary>
     public bool Holds(NetAddress address) => _state.View.IsLive(address);
+
+    /// <summary>The same, and it is not unreachable.</summary>
+    public bool Reaches(NetAddress address) => _state.View.TryGet(address, out var record) && record.Status == RecordStatus.Alive;
 
     /// <summary>Takes a datagram. Whatever its bytes are, it never throws.</summary>
     /// <remarks><paramref name="behind"/> is for how long the owner has been taking datagrams without coming to their end.</remarks>

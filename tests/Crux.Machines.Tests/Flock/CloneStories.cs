@@ -40,6 +40,24 @@ public sealed class CloneStories
         Assert.False(copy.View.IsSettled);
     }
 
+    /// <summary>The warning came back whenever the cured machine was stopped.</summary>
+    [Fact]
+    public void A_copy_is_cured_by_an_identity_of_its_own_and_not_by_a_restart()
+    {
+        var flock = DepartureStories.Settled(4, 1);
+        foreach (var (identity, copies) in new[] { (2UL, 1), (2UL, 1), (77UL, 0) })
+        {
+            var machine = flock.Start(77, identity);
+            flock.Run(2 * Enough);
+            flock.Stop(machine);
+            flock.Run(Enough);
+            Assert.All(flock.Living, node => Assert.Equal(copies, node.Machine.Copies.Count));
+        }
+        // The bad image once more: those that it asks know.
+        flock.Start(77, identity: 2);
+        Assert.True(flock.RunUntil(() => flock.Living.Any(node => node.Machine.Copies.Count == 1), Enough));
+    }
+
     /// <summary>An image with a key in it was rolled out to several machines: members told each other of one copy and of the next, over and over.</summary>
     [Theory]
     [InlineData(1)]

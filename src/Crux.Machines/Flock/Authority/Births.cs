@@ -94,7 +94,7 @@ internal sealed class Births
 
     public SealStatus Status => new(
         _state.Uuid,
-        _leadership.IsMine ? _holders.Count : _record is null ? 0 : 1,
+        _record is null ? 0 : 1 + (_leadership.IsMine ? _holders.Count(_state.View.IsLive) : 0),
         _pending.Order is { } order && SealTerms.TryRead(order.Payload.Span, out var terms) ? terms.Missing(_state.View.ReachableCount, _state.IsSettled) ?? "the leader has not written the birth record yet" : "",
         _record is null && _absorb is not null ? TargetOf(_absorb) : 0);
 
@@ -270,7 +270,6 @@ internal sealed class Births
         // All that came from elsewhere wait to be told. To a flock that this node has just made nothing was said yet.
         if (_absorb is not null && TargetOf(_absorb) != _record.Uuid && _record.WriterKey.AsSpan().SequenceEqual(_state.Signer.PublicKey.Span))
             _state.Admission.Confirm();
-        _holders.Add(_state.Self.Address);
         (_isHeard, _roundsLeft, _pushDue) = (_leadership.IsMine, Rounds, _state.Now);
         _acknowledgeDue = _isHeard ? Instant.Never : _state.Now + _state.Random.Next(AcknowledgePeriod);
         _state.Raise(new FlockSealed(_record.Uuid, _state.Bloc, _state.Flock));
@@ -348,7 +347,7 @@ internal sealed class Births
         _mail.Send(peer, message);
     }
 
-    // The leader counts who has it; who leads now hears it as well as who led then.
+    // The leader counts who has it. Said until one has heard it: a later leader is not told again.
     private void Acknowledge()
     {
         _acknowledgeDue = _isHeard ? Instant.Never : _state.Now + (AcknowledgePeriod / 2) + _state.Random.Next(AcknowledgePeriod);

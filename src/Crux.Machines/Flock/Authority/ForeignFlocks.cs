@@ -2,6 +2,7 @@ using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Events;
 using Crux.Machines.Flock.Gossip;
 using Crux.Machines.Flock.Keys;
+using Crux.Machines.Flock.Scan;
 
 namespace Crux.Machines.Flock.Authority;
 
@@ -35,8 +36,8 @@ internal sealed class ForeignFlocks(FlockState state, Mail mail, Beacons beacons
 
     public Instant Due => _underWay.Count == 0 ? Instant.Never : _pushDue;
 
-    /// <summary>The flocks met, the last one last.</summary>
-    public IEnumerable<ForeignSighting> Met => _met.Select(entry => entry.Flock);
+    /// <summary>The flocks met that may be there still, the last one last.</summary>
+    public IEnumerable<ForeignSighting> Met => _met.Where(entry => !Absence.IsLong(state, entry.MetAt)).Select(entry => entry.Flock);
 
     /// <summary>Looks at a HELLO that is none for this flock; true where it names another of the same secret, which should hear of this one too.</summary>
     public bool Look(NetAddress from, ReadOnlySpan<byte> datagram) => beacons.Read(from, datagram) is { } sighting && Learn(sighting);

@@ -24,7 +24,7 @@ internal sealed class AdmissionBook
     /// </summary>
     public const ulong Guess = 0;
 
-    /// <summary>How long a node that stopped asking is listed.</summary>
+    /// <summary>How long a node that stopped asking keeps its place when others ask.</summary>
     public static readonly TimeSpan PendingLife = TimeSpan.FromMinutes(10);
 
     private readonly SortedDictionary<NodeId, AdmissionVerdict> _verdicts = [];

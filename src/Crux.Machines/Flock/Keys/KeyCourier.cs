@@ -11,7 +11,7 @@ namespace Crux.Machines.Flock.Keys;
 /// </summary>
 internal sealed class KeyCourier(FlockState state, Mail mail, KeyOrders orders)
 {
-    /// <summary>Keys sealed at once, and a second. One costs some 0.2 ms.</summary>
+    /// <summary>Keys sealed at once, and a second. One costs 0.2 to 0.7 ms.</summary>
     public const int GrantBurst = 128;
 
     /// <inheritdoc cref="GrantBurst"/>

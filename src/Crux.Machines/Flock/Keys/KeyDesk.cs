@@ -2,6 +2,7 @@ using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Durable;
 using Crux.Machines.Flock.Events;
 using Crux.Machines.Flock.Gossip;
+using Crux.Machines.Flock.Scan;
 
 namespace Crux.Machines.Flock.Keys;
 
@@ -103,10 +104,11 @@ internal sealed class KeyDesk
         Holding = Counted.Holding,
         Needed = Counted.Needed,
         Missing = [.. Counted.Missing],
+        Excluded = Notice is { Next.IsNone: false } ? [.. _orders.Excluded().Distinct()] : [],
         NeedsApproval = _state.Admission.NeedsApproval,
         KnowsMembers = _state.Admission.KnowsMembers,
         // Who came after approval began refuses old members that it does not know, and learns from others that they are members.
-        Pending = [.. _state.Admission.Pending.Where(asker => !_state.View.IsLive(asker.Address))],
+        Pending = [.. _state.Admission.Pending.Where(asker => !_state.View.IsLive(asker.Address) && !Absence.IsLong(_state, asker.AskedAt))],
         ShutOut = [.. _orders.Barred.Take(KeyReport.MaxShutOut)],
         Refused = Refused,
     };

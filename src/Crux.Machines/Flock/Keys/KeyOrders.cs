@@ -89,22 +89,22 @@ internal sealed class KeyOrders
     public bool Stands(ulong sequence) => IsAmong(_book.Standing, sequence);
 
     /// <summary>Whether a rotation need not wait for this member: the operator said so, or shut it out.</summary>
-    public bool IsLeftOut(NodeId id)
+    public bool IsLeftOut(NodeId id) => _state.Admission.IsRevoked(id) || Excluded().Contains(id);
+
+    /// <summary>Those of whom the operator said so, with the last order to rotate or since.</summary>
+    public IEnumerable<NodeId> Excluded()
     {
-        if (_state.Admission.IsRevoked(id))
-            return true;
         for (var i = _book.Orders.Count - 1; i >= 0; i--)
         {
             var order = _book.Orders[i];
             if (!_book.IsByRight(order))
                 continue;
-            if (order.Kind is OrderKind.RotateKeys or OrderKind.Exclude && OrderNodes.Read(order.Payload.Span).Contains(id))
-                return true;
+            foreach (var id in order.Kind is OrderKind.RotateKeys or OrderKind.Exclude ? OrderNodes.Read(order.Payload.Span) : [])
+                yield return id;
             // What was said of an earlier rotation counts for that one. Who misses the one that replaces the secret can't ask for it afterwards.
             if (order.Kind is OrderKind.RotateKeys or OrderKind.ReplaceSecret)
-                return false;
+                yield break;
         }
-        return false;
     }
 
     private bool IsAmong(IEnumerable<OperatorOrder> orders, ulong sequence) => _book.MayHaveForgotten(sequence) || orders.Any(order => order.Sequence == sequence);

@@ -38,6 +38,9 @@ public sealed record KeyReport
     /// <summary>Some of those that don't yet.</summary>
     public ImmutableArray<NetAddress> Missing { get; init; } = [];
 
+    /// <summary>The nodes that the operator said not to wait for; none where no generation is under way.</summary>
+    public ImmutableArray<NodeId> Excluded { get; init; } = [];
+
     /// <summary>Whether the operator approves each node.</summary>
     public bool NeedsApproval { get; init; }
 

@@ -13,6 +13,9 @@ internal sealed class CloneCase(ClonePair pair, Instant now)
 
     public bool IsEnded { get; set; }
 
+    /// <summary>What an operator is told; null once another boot has been a member in the copy's place.</summary>
+    public CloneSighting? Sighting { get; set; }
+
     public int RoundsLeft { get; set; } = Clones.Rounds;
 
     public Instant RoundDue { get; set; } = now;

@@ -57,6 +57,9 @@ internal sealed class Clones(FlockState state, Mail mail, Census census, CloneWa
     /// <inheritdoc cref="CloneWatch.IsWatching"/>
     public bool IsWatching => watch.IsWatching;
 
+    /// <summary>The copies that are not known to be cured, the last found last.</summary>
+    public IEnumerable<CloneSighting> Uncured => _cases.Select(one => one.Sighting).OfType<CloneSighting>();
+
     public Instant Due
     {
         get
@@ -105,6 +108,8 @@ internal sealed class Clones(FlockState state, Mail mail, Census census, CloneWa
         var known = _cases.Find(one => one.Pair.Id == blob.Id && one.Pair.Kept.Address != blob.Address && HeirOf(one.Pair.Kept) is not null);
         if (known is null || HeirOf(known.Pair.Kept) is not { } kept)
             return false;
+        if (_cases.Find(one => one.Pair.Id == blob.Id && one.Pair.Aside.Address == blob.Address) is { } again)
+            again.Sighting = new(NewsOf(again.Pair), state.Now);
         // Both may have been started again since: whoever lives where the first one lived is the first one.
         var pair = new ClonePair(kept, blob);
         if (pair.Aside.Address == blob.Address && _shows.TryTake(state.Now))
@@ -170,9 +175,11 @@ internal sealed class Clones(FlockState state, Mail mail, Census census, CloneWa
         if (isOneTooMany)
             _cases.Remove(_cases.MinBy(one => one.KeptAt.Ticks)!);
         // What has just pushed another out would else be pushed out by that, and both be told again and again.
-        _cases.Add(new CloneCase(pair, state.Now) { RoundsLeft = isOneTooMany ? 0 : Rounds });
-        state.Raise(new CloneSeen(pair.Id, pair.Kept.Name, pair.Kept.Address, pair.Aside.Address));
+        _cases.Add(new CloneCase(pair, state.Now) { RoundsLeft = isOneTooMany ? 0 : Rounds, Sighting = new(NewsOf(pair), state.Now) });
+        state.Raise(NewsOf(pair));
     }
+
+    private static CloneSeen NewsOf(ClonePair pair) => new(pair.Id, pair.Kept.Name, pair.Kept.Address, pair.Aside.Address);
 
     private void Attend(CloneCase one)
     {
@@ -186,6 +193,9 @@ internal sealed class Clones(FlockState state, Mail mail, Census census, CloneWa
             if (!IsMe(one.Pair.Kept))
                 mail.Send(one.Pair.Kept.Address, one.Pair.Kept.Salt, message);
         }
+        // By the boot, for of thousands few ids are known. A copy that is only started again is refused, or becomes a new case.
+        if (one is { IsEnded: true, Sighting: not null } && state.View.TryGet(one.Pair.Aside.Address, out var there) && there.Status == RecordStatus.Alive && there.Salt != one.Pair.Aside.Salt)
+            one.Sighting = null;
         if (one.IsEnded || state.Now < one.EndsAt)
             return;
         one.IsEnded = true;

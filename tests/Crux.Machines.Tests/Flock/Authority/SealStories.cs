@@ -259,6 +259,54 @@ public sealed class SealStories
         }
     }
 
+    /// <summary>It said "5 of 3 members".</summary>
+    [Fact]
+    public void Who_has_left_is_not_counted_among_those_that_have_the_record()
+    {
+        var flock = Sealed(1, 5, firstHost: 1);
+        var leader = flock.Nodes.Single(node => node.View.Leader == node.Id);
+        Assert.True(flock.RunUntil(() => leader.Machine.Sealing.Holders == 5, Patience));
+        flock.Stop(flock.Nodes.First(node => node != leader));
+        Assert.True(flock.RunUntil(flock.IsAtOne, Patience));
+        Assert.Equal(4, leader.Machine.Sealing.Holders);
+    }
+
+    [Fact]
+    public void A_leader_that_was_restarted_counts_its_own_record()
+    {
+        var flock = Sealed(1, 1, firstHost: 1);
+        flock.Stop(flock.Nodes[0]);
+        var again = flock.Start(1);
+        Assert.True(flock.RunUntil(() => again.Machine.Fence is { IsMine: true }, Patience));
+        Assert.Equal(1, again.Machine.Sealing.Holders);
+    }
+
+    /// <summary>The networks were separated, as the alarm says, and every node went on warning until it was restarted.</summary>
+    [Fact]
+    public void A_foreign_flock_is_near_until_it_has_not_been_met_for_ten_minutes()
+    {
+        var flock = TwoSealed(1, 4);
+        flock.Nodes.ForEach(node => node.Island = 0);
+        Assert.True(flock.RunUntil(() => flock.Nodes.All(IsAlarmed), Patience));
+        flock.Run(TimeSpan.FromMinutes(3));
+
+        flock.Nodes[4..].ForEach(node => node.Island = 1);
+        flock.Run(TimeSpan.FromMinutes(8));
+        Assert.All(flock.Nodes, node => Assert.Single(node.Machine.Foreigners));
+        flock.Run(TimeSpan.FromMinutes(2.1));
+        Assert.All(flock.Nodes, node => Assert.Empty(node.Machine.Foreigners));
+    }
+
+    [Fact]
+    public void In_a_wide_range_a_foreign_flock_stays_near_from_one_meeting_to_the_next()
+    {
+        // A slow sweep takes over half an hour.
+        var flock = new TestFlock(1) { Options = new() { Ranges = [new(0x7F010000, 19)] } };
+        var (node, _) = (flock.Start(1), flock.Start(2, flock: "other"));
+        Assert.True(flock.RunUntil(() => IsAlarmed(node), TimeSpan.FromMinutes(5)));
+        Assert.False(flock.RunUntil(() => node.Machine.Foreigners.Count == 0, TimeSpan.FromHours(1)));
+    }
+
     private static string? Absorb(TestFlock flock, TestNode node, Id128 survivor)
     {
         var payload = new byte[16];

@@ -18,6 +18,21 @@ public sealed class AdmissionStories
             Assert.Contains("crux flock seal", flock.Place(node, flock.Order(node, kind, payload)), StringComparison.Ordinal);
     }
 
+    /// <summary>It was listed, and trouble to the doctor, until another one asked.</summary>
+    [Fact]
+    public void Who_has_stopped_asking_waits_no_more_after_ten_minutes()
+    {
+        var flock = Approving(3, 4, 0);
+        var stranger = flock.Start(50);
+        flock.Run(TimeSpan.FromSeconds(10));
+        flock.Stop(stranger);
+
+        flock.Run(TimeSpan.FromMinutes(9));
+        Assert.Contains(flock.Living, node => !node.Machine.Keys.Pending.IsEmpty);
+        flock.Run(TimeSpan.FromMinutes(1.1));
+        Assert.All(flock.Living, node => Assert.Empty(node.Machine.Keys.Pending));
+    }
+
     [Theory]
     [InlineData(4)]
     [InlineData(13)]

@@ -140,6 +140,21 @@ public sealed class KeyStories
     }
 
     [Fact]
+    public void Every_member_tells_whom_the_rotation_under_way_does_not_wait_for()
+    {
+        var flock = Keyed(6, 9, 0);
+        var slow = flock.Living.Where(node => node != _leader).Take(2).ToList();
+        flock.Filter = (_, to, bytes) => slow.TrueForAll(node => node.Address != to) || bytes.Length < 400;
+        Rotate(flock, [slow[0].Id]);
+        flock.Run(TimeSpan.FromSeconds(10));
+        Assert.All(flock.Living.Except(slow), node => Assert.Equal(slow[0].Id, Assert.Single(node.Machine.Keys.Excluded)));
+
+        Assert.Null(flock.Place(_leader!, flock.Order(_leader!, OrderKind.Exclude, OrderNodes.Write([slow[1].Id]))));
+        Assert.True(RunUntil(flock, () => _leader!.Machine.Keys.Generation == 2), Describe(flock));
+        Assert.Empty(_leader!.Machine.Keys.Excluded);
+    }
+
+    [Fact]
     public void A_member_that_has_heard_no_count_of_this_rotation_does_not_show_that_of_the_last()
     {
         var flock = Keyed(6, 9, 0);
