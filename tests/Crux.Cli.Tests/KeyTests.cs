@@ -69,6 +69,41 @@ public sealed class KeyTests
         Assert.Equal([StaticNode.Id(2), StaticNode.Id(2)], node.Desk.Orders.SelectMany(order => OrderNodes.Read(order.Payload.Span)));
     }
 
+    /// <summary>With two stuck, the doctor named them in turn for ever.</summary>
+    [Theory, InlineData(1), InlineData(OrderNodes.MaxNodes + 5)]
+    public async Task Exclusions_add_up_for_the_rotation_under_way_and_the_one_after_it(int before)
+    {
+        NodeId[] earlier = [.. Enumerable.Range(100, before).Select(StaticNode.Id)];
+        await using var node = await StaticNode.StartAsync(it => it.Keys.Now = it.Keys.Now with { Next = 4, Excluded = [.. earlier] });
+        node.Desk.OnOrder = () =>
+        {
+            if (OrderNodes.Read(node.Desk.Orders[^1].Payload.Span).Contains(earlier[^1]))
+                node.Keys.Rotate();
+        };
+        Assert.Equal(ExitCode.Ok, (await node.RunAsync("key", "rotate", "--operator-key", node.WriteKey(), "--exclude", "node2")).Code);
+        Assert.Equal([StaticNode.Id(2), .. earlier, StaticNode.Id(2), .. earlier], node.Desk.Orders.SelectMany(order => OrderNodes.Read(order.Payload.Span)));
+        Assert.Equal(2, node.Desk.Orders.Count(order => order.Kind == OrderKind.RotateKeys));
+    }
+
+    [Fact]
+    public async Task Who_excludes_nobody_waits_for_all_again()
+    {
+        await using var node = await StaticNode.StartAsync(it => (it.Keys.Now, it.Desk.OnOrder) = (it.Keys.Now with { Next = 4, Excluded = [StaticNode.Id(2)] }, it.Keys.Rotate));
+        await node.RunAsync("key", "rotate", "--operator-key", node.WriteKey());
+        Assert.Equal([0, 0], node.Desk.Orders.Select(order => order.Payload.Length));
+    }
+
+    /// <summary>It said that the node is stopping.</summary>
+    [Fact]
+    public async Task Before_the_first_keys_a_new_secret_is_refused()
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Keys.Now = new());
+        using var folder = new TemporaryFolder();
+        var run = await node.RunAsync("secret", "replace", "--out", folder.At("new.flock"), "--operator-key", node.WriteKey());
+        Assert.Equal((ExitCode.Refused, false), (run.Code, File.Exists(folder.At("new.flock"))));
+        Assert.StartsWith("crux: This node has no keys", run.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Another_operators_key_is_refused_before_anything_happens()
     {

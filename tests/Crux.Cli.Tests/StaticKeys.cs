@@ -28,6 +28,6 @@ internal sealed class StaticKeys : IKeyDesk
         return Task.FromResult(Now);
     }
 
-    public Task<OfferedSecret> OfferSecretAsync(ReadOnlyMemory<byte> secret, CancellationToken cancellationToken) =>
-        Task.FromResult(new OfferedSecret(SHA256.HashData((OfferedSecret = secret.ToArray()).AsSpan()), OfferedTag));
+    public Task<OfferedSecret?> OfferSecretAsync(ReadOnlyMemory<byte> secret, CancellationToken cancellationToken) =>
+        Task.FromResult<OfferedSecret?>(Now.Generation == 0 ? null : new OfferedSecret(SHA256.HashData((OfferedSecret = secret.ToArray()).AsSpan()), OfferedTag));
 }

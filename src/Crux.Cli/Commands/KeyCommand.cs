@@ -33,7 +33,7 @@ internal static class KeyCommand
     private static TaughtCommand CreateRotate(Terminal terminal, GlobalOptions options)
     {
         var key = options.OperatorKey;
-        var exclude = new Option<string[]>("--exclude") { Description = $"Members not to wait for: {NodeNames.InWords}", HelpName = "NODE", DefaultValueFactory = _ => [] };
+        var exclude = new Option<string[]>("--exclude") { Description = $"Members not to wait for, beside those that a rotation under way leaves out: {NodeNames.InWords}", HelpName = "NODE", DefaultValueFactory = _ => [] };
         var command = new TaughtCommand("rotate", "Has the leader make new keys, and every member take them into use once all hold them.")
         {
             Examples =
@@ -65,6 +65,12 @@ internal static class KeyCommand
     {
         var ids = await NodeNames.FindAsync(node, excluded, cancellationToken);
         var before = await node.Operator.GetKeysAsync(new GetKeysRequest(), node.Within(cancellationToken));
+        // An order takes the place of the one before: of two members that are stuck, each would be waited for again in turn.
+        if (ids.Count > 0 && before.Excluded.Select(id => NodeId.Read(id.Span)).Except(ids).ToList() is { Count: > 0 } earlier)
+        {
+            run.Warn($"Excluded before, and still: {string.Join(", ", earlier.Select(id => id.Brief))}. The command without --exclude waits for all.");
+            ids = [.. ids, .. earlier];
+        }
         // A generation that is on its way answers the order, however old it is: who stole a member's keys in the meantime has it too.
         var tooOld = before.Next > 0 ? $"Generation {before.Next} was made before this order. For newer keys, give the command again." : null;
         if (tooOld is not null && !run.IsJson)
@@ -81,7 +87,9 @@ internal static class KeyCommand
     private static async Task<GetKeysReply> OrderAndFollowAsync(
         CommandRun run, NodeConnection node, string keyPath, IReadOnlyList<NodeId> excluded, uint inUse, string? tooOld, CancellationToken cancellationToken)
     {
-        var order = await OperatorOrders.GiveAsync(node, keyPath, OrderKind.RotateKeys, OrderNodes.Write(excluded), cancellationToken);
+        var order = await OperatorOrders.GiveAsync(node, keyPath, OrderKind.RotateKeys, OrderNodes.Write([.. excluded.Take(OrderNodes.MaxNodes)]), cancellationToken);
+        foreach (var more in excluded.Chunk(OrderNodes.MaxNodes).Skip(1))
+            await OperatorOrders.GiveAsync(node, keyPath, OrderKind.Exclude, OrderNodes.Write(more), cancellationToken);
         try
         {
             return await Rotation.FollowAsync(run, node, now => now.Generation > inUse, cancellationToken);

@@ -10,7 +10,7 @@ public interface IKeyDesk
     /// <exception cref="InvalidOperationException">The node stops or is too busy; the message says which.</exception>
     Task<KeyReport> ReadAsync(CancellationToken cancellationToken);
 
-    /// <summary>What an order to replace the flock's secret has to carry.</summary>
-    /// <exception cref="InvalidOperationException">The flock has no keys yet, or the node stops; the message says which.</exception>
-    Task<OfferedSecret> OfferSecretAsync(ReadOnlyMemory<byte> secret, CancellationToken cancellationToken);
+    /// <summary>What an order to replace the flock's secret has to carry; null where the flock has no keys yet.</summary>
+    /// <exception cref="InvalidOperationException">The node stops or is too busy; the message says which.</exception>
+    Task<OfferedSecret?> OfferSecretAsync(ReadOnlyMemory<byte> secret, CancellationToken cancellationToken);
 }

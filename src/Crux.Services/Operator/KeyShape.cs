@@ -28,6 +28,7 @@ internal static class KeyShape
         };
         chronicle.NoteAskers(held.Pending);
         reply.Missing.Add(held.Missing.Select(address => address.ToString()));
+        reply.Excluded.Add(held.Excluded.Select(id => ByteString.CopyFrom(id.ToArray())));
         reply.Pending.Add(held.Pending.Select(node => new Protos.PendingNode
         {
             NodeId = ByteString.CopyFrom(node.Id.ToArray()),

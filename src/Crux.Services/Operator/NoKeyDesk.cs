@@ -7,6 +7,5 @@ internal sealed class NoKeyDesk : IKeyDesk
 {
     public Task<KeyReport> ReadAsync(CancellationToken cancellationToken) => Task.FromResult(new KeyReport());
 
-    public Task<OfferedSecret> OfferSecretAsync(ReadOnlyMemory<byte> secret, CancellationToken cancellationToken) =>
-        Task.FromException<OfferedSecret>(new InvalidOperationException("Nobody keeps keys here."));
+    public Task<OfferedSecret?> OfferSecretAsync(ReadOnlyMemory<byte> secret, CancellationToken cancellationToken) => Task.FromResult<OfferedSecret?>(null);
 }

@@ -267,7 +267,8 @@ internal sealed partial class OperatorService(
     {
         if (request.Secret.Length != SecretBytes)
             throw Invalid($"A flock's secret has {SecretBytes} bytes; this one has {request.Secret.Length}.");
-        var offer = await AtDesk(keys.OfferSecretAsync(request.Secret.Memory, context.CancellationToken));
+        var offer = await AtDesk(keys.OfferSecretAsync(request.Secret.Memory, context.CancellationToken))
+            ?? throw RpcFault.WrongPlace("This node has no keys of the flock's own yet: they come with the first fenced leader, to members. See 'crux key show'.");
         return new OfferSecretReply { Payload = ByteString.CopyFrom(offer.Payload.Span), SecretTag = offer.Tag };
     }
 
