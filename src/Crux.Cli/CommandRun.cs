@@ -173,6 +173,10 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
             Warn(node.Unheard);
             return code == ExitCode.Ok && node.Unheard.Length > 0 ? ExitCode.No : code;
         }
+        catch (Exception problem) when (cancellationToken.IsCancellationRequested && node.Taken is { } order && problem is not Failure { ExitCode: ExitCode.Interrupted })
+        {
+            throw new Failure(ExitCode.Interrupted, $"Order {order} is taken, and is not undone; the command did not come to its end. See 'crux audit'.");
+        }
         catch (RpcException lost) when (node.Taken is { } order && !OperatorOrders.IsRefusal(lost.StatusCode))
         {
             throw new Failure(ExitCode.Timeout, $"Order {order} is taken, and is not undone; then the node answered no more, so the command did not come to its end. See 'crux audit' on any member.");

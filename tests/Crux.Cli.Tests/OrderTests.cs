@@ -1,3 +1,4 @@
+using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Events;
 using Crux.Machines.Flock.Keys;
 using Grpc.Core;
@@ -142,5 +143,28 @@ public sealed class OrderTests
         var run = await Transcript.OfAsync(["--socket", node.Socket, "key", "rotate", "--operator-key", node.WriteKey()], new Dictionary<string, string>(), stop: stop.Token);
         Assert.Equal(ExitCode.Interrupted, run.Code);
         Assert.Contains($"Order {Assert.Single(node.Desk.Orders).Sequence} is taken. {lesson}", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Ctrl_C_after_any_order_says_that_it_is_taken()
+    {
+        using var stop = new CancellationTokenSource();
+        using var folder = new TemporaryFolder();
+        await using var node = await StaticNode.StartAsync(it => it.Desk.OnOrder = () => it.Keys.OnRead = stop.Cancel);
+        node.Keys.Now = node.Keys.Now with { Next = 4 };
+        var run = await Transcript.OfAsync(["--socket", node.Socket, "secret", "replace", "--out", folder.At("new.flock"), "--operator-key", node.WriteKey()], new Dictionary<string, string>(), stop: stop.Token);
+        Assert.Equal(ExitCode.Interrupted, run.Code);
+        Assert.Contains($"Order {Assert.Single(node.Desk.Orders).Sequence} is taken", run.Error, StringComparison.Ordinal);
+    }
+
+    /// <summary>It had printed its success, and said no more.</summary>
+    [Fact]
+    public async Task Ctrl_C_before_the_members_are_named_says_so()
+    {
+        using var stop = new CancellationTokenSource();
+        await using var node = await StaticNode.StartAsync(it => it.Desk.OnOrder = () => it.Keys.OnRead = stop.Cancel);
+        var run = await Transcript.OfAsync(["--socket", node.Socket, "node", "admission", "approve", "--expect", "3", "--operator-key", node.WriteKey()], new Dictionary<string, string>(), stop: stop.Token);
+        Assert.Equal((ExitCode.Interrupted, OrderKind.Admission), (run.Code, Assert.Single(node.Desk.Orders).Kind));
+        Assert.Contains("the members may not be named", run.Error, StringComparison.Ordinal);
     }
 }

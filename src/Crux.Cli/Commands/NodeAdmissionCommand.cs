@@ -65,9 +65,16 @@ internal static class NodeAdmissionCommand
 
     private static async Task NameAsync(CommandRun run, NodeConnection node, string keyPath, ulong admission, int expected, CancellationToken cancellationToken)
     {
-        await Task.Delay(TimeToSpread, cancellationToken);
-        foreach (var part in MemberRoll.Write(admission, await FindMembersAsync(node, expected, cancellationToken)))
-            await OperatorOrders.GiveAsync(node, keyPath, OrderKind.Members, part, cancellationToken);
+        try
+        {
+            await Task.Delay(TimeToSpread, cancellationToken);
+            foreach (var part in MemberRoll.Write(admission, await FindMembersAsync(node, expected, cancellationToken)))
+                await OperatorOrders.GiveAsync(node, keyPath, OrderKind.Members, part, cancellationToken);
+        }
+        catch (Exception) when (cancellationToken.IsCancellationRequested)
+        {
+            throw new Failure(ExitCode.Interrupted, $"Order {admission} is taken, and the members may not be named, even if they were before: give the command again.");
+        }
         if (!run.IsJson)
             run.Terminal.Out.WriteLine($"The {expected} members are named.");
     }
