@@ -35,7 +35,8 @@ public sealed class AddressTranslationTests
     public async Task Status_blames_no_secret()
     {
         await using var node = await StaticNode.StartAsync(it => State(it, StaticNode.At(66), ProbeOutcome.Silence));
-        Assert.Contains("the last one from 10.0.0.66:23123: NotAuthentic (for another address or boot, damaged or forged). See 'crux doctor'.", (await node.RunAsync("status")).Out, StringComparison.Ordinal);
+        node.Traffic.Now.DatagramsRejected = 11_000;
+        Assert.Contains("the last one from 10.0.0.66:23123: NotAuthentic (for another address or boot, damaged or forged). See 'crux doctor 10.0.0.66:23123'.", (await node.RunAsync("status")).Out, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -50,7 +51,6 @@ public sealed class AddressTranslationTests
 
     private static void State(StaticNode node, NetAddress from, ProbeOutcome outcome, RejectReason why = RejectReason.NotAuthentic)
     {
-        node.Traffic.Now.DatagramsRejected = 11_000;
         node.Desk.Probe = new ProbeResult(outcome, outcome, null);
         node.Desk.Standing = StaticDesk.Crowded with { Foreigners = [], Unread = [new UnreadSource(from, 12, why, new Instant(0))] };
     }

@@ -111,13 +111,20 @@ public sealed class DoctorTests
         Assert.Equal(code, run.Json.GetProperty("findings")[0].GetProperty("code").GetString());
     }
 
+    [Theory, InlineData(Missing), InlineData("10.0.0.7")]
+    public async Task Who_does_not_name_itself_may_be_of_a_foreign_flock_that_is_near(string address)
+    {
+        await using var node = await StaticNode.StartAsync(it => (it.Desk.Probe, it.Desk.Standing) = (new ProbeResult(ProbeOutcome.Silence, ProbeOutcome.Answer, null), StaticDesk.Crowded));
+        Assert.Contains("one more of the foreign flock main/other", (await node.RunAsync("doctor", address)).Out, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_node_alone_is_told_what_it_can_not_read_and_where_it_looks()
     {
         await using var node = await StaticNode.StartAsync(it =>
         {
             it.View.Start(view => view with { Members = StaticNode.Alone });
-            it.Desk.Standing = StaticDesk.Crowded with { Foreigners = [], Clones = [Copied] };
+            it.Desk.Standing = StaticDesk.Crowded with { Foreigners = [], Clones = [new(Copied, Instant.Zero)] };
         });
         var codes = (await node.RunAsync("doctor", "--json")).Json.GetProperty("findings").EnumerateArray().Select(finding => finding.GetProperty("code").GetString());
         Assert.Equal(["cloned-identity", "wrong-secret", "alone"], codes);
@@ -160,12 +167,11 @@ public sealed class DoctorTests
     }
 
     [Fact]
-    public async Task A_copy_with_an_identity_of_its_own_is_cured_and_so_is_a_flock_that_was_absorbed()
+    public async Task A_flock_that_was_absorbed_is_foreign_no_more()
     {
         await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = StaticDesk.Crowded with
         {
             Unread = [],
-            Clones = [new CloneSeen(StaticNode.Id(10), "node10", StaticNode.At(10), StaticNode.At(2))],
             Foreigners = [new ForeignSighting("main", "prod", 0x0bad, StaticNode.At(2)), new ForeignSighting("main", "prod", 0x5ea1, NetAddress.V4(0x0a000009, 23123))],
         });
         var finding = Assert.Single((await node.RunAsync("doctor", "--json")).Json.GetProperty("findings").EnumerateArray());
@@ -177,10 +183,8 @@ public sealed class DoctorTests
     public async Task What_a_member_said_before_both_had_the_keys_is_no_sign_of_another_secret()
     {
         await using var node = await StaticNode.StartAsync(it =>
-        {
-            it.Traffic.Now.DatagramsRejected = 11_000;
-            it.Desk.Standing = StaticDesk.Crowded with { Foreigners = [], Unread = [new UnreadSource(StaticNode.At(2), 12, RejectReason.NotAuthentic, new Instant(0))] };
-        });
+            it.Desk.Standing = StaticDesk.Crowded with { Foreigners = [], Unread = [new UnreadSource(StaticNode.At(2), 12, RejectReason.NotAuthentic, new Instant(0))] });
+        node.Traffic.Now.DatagramsRejected = 11_000;
         var finding = Assert.Single((await node.RunAsync("doctor", "--json")).Json.GetProperty("findings").EnumerateArray());
         Assert.Equal("members", finding.GetProperty("code").GetString());
         Assert.DoesNotContain("could not be read", (await node.RunAsync("status")).Out, StringComparison.Ordinal);

@@ -95,11 +95,11 @@ public sealed class StatusTests
             it.Boot.Steps[1].State = BootState.Waiting;
             it.Boot.Steps[1].WaitsFor = "a settled view";
             it.Registry.Steward = StewardState.Absent;
-            it.Traffic.Now.DatagramsRejected = 11_000;
             it.Desk.Standing = it.Desk.Standing with { Unread = StaticDesk.Crowded.Unread };
-            it.Traffic.Now.DatagramsDropped = 500;
             it.LogLevels.Set("Crux.Flock", LogLevel.Debug, TimeSpan.FromHours(24));
         });
+        node.Traffic.Now.DatagramsDropped = 500;
+        node.Traffic.Now.DatagramsRejected = 11_000;
         var warnings = (await node.RunAsync("status", "--json")).Json.GetProperty("warnings").EnumerateArray().Select(it => it.GetString()!).ToList();
         Assert.Equal(9, warnings.Count);
         Assert.All(warnings, warning => Assert.Matches(@"See '(crux|fulcrum) [a-z ]+'\.$", warning));

@@ -10,9 +10,6 @@ namespace Crux.Node.Flock;
 /// <summary>Hands an operator's orders to the flock's loop.</summary>
 internal sealed class FlockOrderDesk(FlockDriver flock) : IOrderDesk
 {
-    /// <summary>Clones remembered: an operator cures one after the other.</summary>
-    public const int MaxClones = 8;
-
     /// <summary>Looks at whether the members' attributes have come, and the time between two.</summary>
     public const int GatherLooks = 20;
 
@@ -23,14 +20,11 @@ internal sealed class FlockOrderDesk(FlockDriver flock) : IOrderDesk
     public static readonly TimeSpan DiskPatience = TimeSpan.FromSeconds(3);
 
     private readonly FlockLines _lines = new(flock);
-    private IReadOnlyList<CloneSeen> _clones = [];
     private string? _aside;
 
     /// <summary>Remembers what the doctor asks for later. From one thread at a time.</summary>
     public void Note(FlockEvent news)
     {
-        if (news is CloneSeen clone && !_clones.Contains(clone))
-            _clones = [.. _clones.TakeLast(MaxClones - 1), clone];
         if (news is PutAside aside)
             _aside = aside.Text;
     }
@@ -40,10 +34,11 @@ internal sealed class FlockOrderDesk(FlockDriver flock) : IOrderDesk
 
     public Task<FlockStanding> LookAsync(CancellationToken cancellationToken) => flock.AskAsync((machine, now, _) =>
     {
-        var orders = machine.RememberedOrders;
+        var (orders, foreigners, unread) = (machine.RememberedOrders, machine.Foreigners, machine.Unread);
         return new FlockStanding(
-            machine.Sealing, machine.Foreigners, machine.Unread, machine.Neighbourhood.Ranges, machine.Neighbourhood.Port, machine.OrderCount, machine.Attributes[0].Values, _clones, now)
+            machine.Sealing, foreigners, unread, machine.Neighbourhood.Ranges, machine.Neighbourhood.Port, machine.OrderCount, machine.Attributes[0].Values, machine.Copies, now)
         {
+            Inhabited = [.. foreigners.Select(foreigner => foreigner.At).Concat(unread.Select(source => source.From)).Where(machine.Reaches)],
             Contacts = machine.Neighbourhood.Contacts,
             Aside = _aside,
             Evicted = flock.WhyEvicted,

@@ -18,7 +18,7 @@ internal static class AddressTranslation
 
     private static Finding? Among(IEnumerable<UnreadSource> sources, FlockStanding standing, GroupSnapshot view, Func<NetAddress, bool> wasMember) =>
         sources.FirstOrDefault(source => source.Why == RejectReason.NotAuthentic && Doctor.IsRecent(source, standing)
-            && !view.Members.Any(member => member.Address == source.From) && !wasMember(source.From)) is { Count: > 0 } unread
+            && !view.Members.Any(member => member.Address == source.From) && !standing.Inhabited.Contains(source.From) && !wasMember(source.From)) is { Count: > 0 } unread
             ? new("nat", true,
                 $"What comes from {unread.From} is marked as this flock's, and was sealed for other addresses: NAT changes them on the way, or it is meant for a fulcrum that ran here before.",
                 $"If this one was just started, ask again in two minutes. {Remedy}")

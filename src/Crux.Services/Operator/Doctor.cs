@@ -48,18 +48,19 @@ internal static class Doctor
             yield return new("approval-pending", true, $"{first.Name} at {first.Address}{(others.IsEmpty ? " has" : $" and {others.Length} more have")} asked to be let in.",
                 "'crux node list', then 'crux node approve NODE --operator-key FILE', or 'crux node deny'.");
         }
-        foreach (var clone in standing.ClonesIn(view))
-            yield return new("cloned-identity", true, clone.Text, "On the copy: 'systemctl stop fulcrum', 'crux node new-identity', 'systemctl start fulcrum'.");
-        foreach (var foreigner in standing.ForeignersIn(view))
-            yield return Foreign(foreigner.At, foreigner, node, standing);
-        if (standing.Unread.Where(source => IsRecent(source, standing) && SpeaksOtherSecret(source) && !IsNamed(source.From, standing) && !IsMember(source.From, view)).ToList() is { Count: > 0 } unread)
+        foreach (var clone in standing.RecentClones)
+            yield return new("cloned-identity", true, clone.Text, "On the copy: 'systemctl stop fulcrum', 'crux node new-identity', 'systemctl start fulcrum'. This is told for an hour, be it switched off or not.");
+        // One that was sealed meanwhile is known twice.
+        foreach (var foreign in standing.ForeignersIn(view).Select(foreigner => Foreign(foreigner.At, foreigner, node, standing)).Distinct())
+            yield return foreign;
+        if (standing.Unread.Where(source => IsRecent(source, standing) && SpeaksOtherSecret(source) && !IsNamed(source.From, standing) && !standing.HasMemberAt(source.From, view)).ToList() is { Count: > 0 } unread)
         {
             yield return new("wrong-secret", true,
                 $"{Addresses(unread.Count)} sent datagrams that this node can't read and that name no flock of its secret, the last one {unread[0].From}.",
                 CompareFiles);
         }
         if (standing.Unread.FirstOrDefault(source => IsRecent(source, standing) && source.Why == RejectReason.Version) is { Count: > 0 } other)
-            yield return new("other-version", true, $"{other.From} speaks another version of the protocol, or another protocol.", "Compare 'fulcrum --version' on both machines.");
+            yield return OtherVersion(other.From);
         if (standing.Ranges.Count == 0 && standing.Contacts.Count == 0)
             yield return new("no-range", true, "This node looks nowhere for others; it only hears those that find it.", "Give fulcrum a --range or a --contact.");
         if (isKeptOut)
@@ -128,15 +129,21 @@ internal static class Doctor
                 ? TcpPath.OfMember(member, probe) ?? new("member", false, $"{address} is {member.Name}, an alive member.", "")
                 : new("unreachable", true, $"{address} is {member.Name}, a member that has been silent with many others: a partition.", "Mend the network between them, or give them up with 'crux flock accept-loss'.");
         }
-        if (WhoWasShutOut(address, view, keys, lastHeardOf) is { } shutOut)
-        {
-            return new("shut-out", true,
-                $"{address} was {lastHeardOf(shutOut.Id)!.Value.Name}, which the operator has {(shutOut.IsRevoked ? "revoked" : "shut out")} by order {Number(shutOut)}.",
-                $"If that was a mistake: 'crux node approve {shutOut.Id} --operator-key FILE'. A machine that was set up anew there joins under another id.");
-        }
+        var outsider = OfOutsider(address, probe, view, standing, node, missing, translated, datagramsReceived);
+        if (WhoWasShutOut(address, view, keys, lastHeardOf) is not { } shutOut)
+            return outsider;
+        // These are how one looks that is shut out and runs on.
+        var ofSuccessor = outsider.Code is "joining" or "returning" or "not-taken" ? "" : $" For that one: {outsider.What} {outsider.Remedy}";
+        return new("shut-out", true,
+            $"{address} was {lastHeardOf(shutOut.Id)!.Value.Name}, which the operator has {(shutOut.IsRevoked ? "revoked" : "shut out")} by order {Number(shutOut)}.",
+            $"If that was a mistake: 'crux node approve {shutOut.Id} --operator-key FILE'. A machine that was set up anew there joins under another id.{ofSuccessor}");
+    }
+
+    private static Finding OfOutsider(NetAddress address, ProbeResult probe, GroupSnapshot view, FlockStanding standing, NodeFacts node, Member? missing, Finding? translated, long datagramsReceived)
+    {
         // One that got an identity of its own since then answers, or is a member.
-        if (probe.Udp == ProbeOutcome.Silence && standing.Clones.Any(clone => clone.Aside == address))
-            return new("cloned-identity", true, $"{address} is a copy of another machine of this flock, with its identity, and was put aside.", "There: 'systemctl stop fulcrum', 'crux node new-identity', 'systemctl start fulcrum'.");
+        if (probe.Udp == ProbeOutcome.Silence && standing.Clones.Any(seen => seen.Copy.Aside == address))
+            return new("cloned-identity", true, $"{address} was a copy of another machine of this flock, with its identity, when it was last heard, and was put aside.", "There: 'systemctl stop fulcrum', 'crux node new-identity', 'systemctl start fulcrum'.");
         return probe.Udp switch
         {
             ProbeOutcome.Foreign => Foreign(address, probe.Stranger!, node, standing),
@@ -160,26 +167,28 @@ internal static class Doctor
         var signs = standing.Unread.Where(source => IsRecent(source, standing) && source.Why != RejectReason.NotAuthentic).ToList();
         var unread = signs.Find(source => source.From == address);
         if (unread.Count > 0 && unread.Why == RejectReason.Version)
-            return new("other-version", true, $"{address} speaks another version of the protocol.", "Compare 'fulcrum --version' on both machines.");
+            return OtherVersion(address);
+        if (unread.Count > 0 && unread.Why == RejectReason.Length)
+            return StrayDatagrams.Garbage(unread);
         if (unread.Count > 0 && !SpeaksOtherSecret(unread) && probe.Udp != ProbeOutcome.Unreadable)
         {
             return standing.ForeignersIn(view).LastOrDefault(foreigner => foreigner.Uuid != 0 && $"{foreigner.Bloc}/{foreigner.Flock}" == node.FlockId) is { } other
                 ? Foreign(address, other, node, standing)
-                : new("not-taken", true, $"{address} has this flock's secret, and what it says is not taken here ({unread.Why}): it was shut out, or belongs to another sealed flock.",
+                : new("not-taken", true, $"{address} has this flock's secret, and what it says is not taken here: {UnreadReasons.Explain(unread.Why)}. It was shut out, or belongs to another sealed flock.",
                     "'crux doctor' on that machine says which; 'crux node list' and 'crux flock show' here.");
         }
         if (unread.Count > 0 || probe.Udp == ProbeOutcome.Unreadable)
         {
             return new("wrong-secret", true,
-                $"A flock node is at {address} and has another secret: {unread.Count} of its datagrams could not be read here, and it reads none of ours.",
+                $"A flock node is at {address} and has another secret: {unread.Count} of its datagrams could not be read here, and it reads none of ours.{OrForeign(standing, view)}",
                 CompareFiles);
         }
-        if (signs.Find(source => source.From.WithPort(0) == host) is { Count: > 0 } otherPort)
+        if (signs.Find(source => source.From.WithPort(0) == host && source.Why is not (RejectReason.Length or RejectReason.Version)) is { Count: > 0 } otherPort)
             return new("wrong-port", true, $"A node at that address speaks from port {otherPort.From.Port}, not {address.Port}.", $"Give both the same --port: this node uses {node.Address.Port}.");
         return probe.Tcp switch
         {
             ProbeOutcome.Answer => new("firewall", true,
-                $"{address} takes TCP connections and no UDP comes back: a firewall drops UDP, fulcrum hangs there, or that node has another secret and does not find this one.",
+                $"{address} takes TCP connections and no UDP comes back: a firewall drops UDP, fulcrum hangs there, or that node has another secret and does not find this one.{OrForeign(standing, view)}",
                 $"If 'crux status' there gets no answer, restart fulcrum. Else allow UDP port {address.Port} both ways on both machines ('nft list ruleset'); then compare the flock files' fingerprints with 'fulcrum check'."),
             ProbeOutcome.Refused => new("firewall", true,
                 $"{address.ToIPAddress()} is up, nothing listens on its TCP port {address.Port}, and UDP is swallowed: fulcrum is down there, and a firewall drops UDP.",
@@ -190,6 +199,11 @@ internal static class Doctor
                 $"Ping it; allow UDP and TCP port {address.Port} both ways on both machines."),
         };
     }
+
+    // Of a foreign flock one address is known, and it names itself to this one once a minute: its other nodes look like any that is deaf.
+    private static string OrForeign(FlockStanding standing, GroupSnapshot view) => standing.ForeignersIn(view).LastOrDefault() is { } near
+        ? $" Or it is one more of the foreign flock {near.Bloc}/{near.Flock}, which is near: 'crux flock show' there and here tells."
+        : "";
 
     private static Finding Reached(NetAddress address, FlockStanding standing, Member? missing, long datagramsReceived)
     {
@@ -225,19 +239,16 @@ internal static class Doctor
             return new("wrong-name", true, $"{address} is of flock '{stranger.Flock}', and this node of '{own[^1]}'; secret and bloc are the same.", "If they belong together, start both with the same --flock.");
         return new("foreign-flock", true,
             $"{address} belongs to the sealed flock {stranger.Uuid}, and this node to {standing.Sealing.Uuid}; secret, bloc and name are the same.",
-            "Separate their networks, or take one into the other: 'crux flock absorb' on a node of the one that is to end.");
+            "Separate their networks, or take one into the other: 'crux flock absorb' on a node of the one that is to end. This is told until they have not met for ten minutes; in a wide range, for hours.");
     }
 
-    /// <summary>Whether a reason, by its name, means that another secret, bloc or name is spoken there.</summary>
-    public static bool SpeaksOtherSecret(string why) => why is nameof(RejectReason.ForeignFlock);
+    private static Finding OtherVersion(NetAddress address) => new("other-version", true, $"{address} speaks another version of the protocol, or another protocol.",
+        $"Compare 'fulcrum --version' on both machines. Is there no fulcrum? {StrayDatagrams.FindSender}");
 
     /// <summary>Whether something came from there within <see cref="Recent"/>.</summary>
     public static bool IsRecent(UnreadSource source, FlockStanding standing) => source.Count > 0 && standing.ReadAt - source.LastAt < Recent;
 
     private static bool SpeaksOtherSecret(UnreadSource source) => source.Why is RejectReason.ForeignFlock;
-
-    // Its keys were not here yet, or not there; they are now.
-    private static bool IsMember(NetAddress address, GroupSnapshot view) => view.Members.Any(member => member.Address == address && member.Status == MemberStatus.Alive);
 
     private static bool IsNamed(NetAddress address, FlockStanding standing) => standing.Foreigners.Any(foreigner => foreigner.At == address || foreigner.Uuid != 0 || foreigner.At.WithPort(0) == address.WithPort(0));
 

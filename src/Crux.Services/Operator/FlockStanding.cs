@@ -2,6 +2,7 @@ using Crux.Machines.Flock;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Election;
 using Crux.Machines.Flock.Events;
+using Crux.Machines.Flock.Membership;
 
 namespace Crux.Services.Operator;
 
@@ -13,12 +14,21 @@ namespace Crux.Services.Operator;
 /// <param name="Port">The port there.</param>
 /// <param name="Orders">The operator's orders that it remembers.</param>
 /// <param name="Attributes">What this node says of itself.</param>
-/// <param name="Clones">Node ids that were seen alive at two addresses since this node started.</param>
+/// <param name="Clones">Copies of members that were put aside and are not known to be cured, the last found last.</param>
 /// <param name="ReadAt">The node's clock when this was read; <see cref="UnreadSource.LastAt"/> compares to it.</param>
 public sealed record FlockStanding(
     SealStatus Sealing, IReadOnlyList<ForeignSighting> Foreigners, IReadOnlyList<UnreadSource> Unread, IReadOnlyList<AddressRange> Ranges, ushort Port, int Orders,
-    IReadOnlyDictionary<string, string> Attributes, IReadOnlyList<CloneSeen> Clones, Instant ReadAt)
+    IReadOnlyDictionary<string, string> Attributes, IReadOnlyList<CloneSighting> Clones, Instant ReadAt)
 {
+    /// <summary>Copies warned of at a time: an operator cures one after the other.</summary>
+    private const int MaxClones = 8;
+
+    /// <summary>And for how long: one that was switched off is as silent as one that waits to be cured.</summary>
+    private static readonly TimeSpan CloneWarning = TimeSpan.FromHours(1);
+
+    /// <summary>The addresses of <see cref="Foreigners"/> and <see cref="Unread"/> at which an alive member is now, with a name here or without.</summary>
+    public IReadOnlyList<NetAddress> Inhabited { get; init; } = [];
+
     /// <summary>Single addresses at which this node looks for others as well.</summary>
     public IReadOnlyList<NetAddress> Contacts { get; init; } = [];
 
@@ -46,12 +56,16 @@ public sealed record FlockStanding(
     /// <summary>The same about rules, whether their set has come or not.</summary>
     public ulong RulesSequence { get; init; }
 
-    /// <summary>Copies that nobody has cured yet: where one was, there is no other member now.</summary>
-    public IEnumerable<CloneSeen> ClonesIn(GroupSnapshot view) => Clones.Where(clone => !view.Members.Any(member => member.Address == clone.Aside && member.Id != clone.Id));
+    /// <summary>The copies to warn of.</summary>
+    public IEnumerable<CloneSeen> RecentClones => Clones.Where(seen => ReadAt - seen.At < CloneWarning).TakeLast(MaxClones).Select(seen => seen.Copy);
+
+    /// <summary>Whether an alive member is where something foreign or unread came from. Then that is no sign: it has the keys now.</summary>
+    public bool HasMemberAt(NetAddress address, GroupSnapshot view) =>
+        view.Members.FirstOrDefault(member => member.Address == address) is { } named ? named.Status == MemberStatus.Alive : Inhabited.Contains(address);
 
     /// <summary>Foreign flocks that are foreign still: one may have been absorbed since, and its nodes be members.</summary>
     public IEnumerable<ForeignSighting> ForeignersIn(GroupSnapshot view) =>
-        Foreigners.Where(foreigner => (foreigner.Uuid == 0 || foreigner.Uuid != Sealing.Uuid) && !view.Members.Any(member => member.Address == foreigner.At && member.Status == MemberStatus.Alive));
+        Foreigners.Where(foreigner => (foreigner.Uuid == 0 || foreigner.Uuid != Sealing.Uuid) && !HasMemberAt(foreigner.At, view));
 
     /// <summary>What this node could not have on its disk yet, and why: it takes no part in what depends on it.</summary>
     public IReadOnlyList<string> NotWritten { get; init; } = [];

@@ -33,6 +33,8 @@ public static class OperatorHosting
         services.TryAddSingleton(_ => KeyGenerations.Passing());
         services.TryAddSingleton(provider => new AuditTrail([], _ => { }, null, provider.GetRequiredService<TimeProvider>()));
         services.AddGrpc().AddServiceOptions<RuleDeskService>(options => options.MaxReceiveMessageSize = 2 * RuleSetCodec.MaxBytes);
+        services.AddSingleton<RecentTraffic>();
+        services.AddHostedService(provider => provider.GetRequiredService<RecentTraffic>());
         services.AddSingleton<GroupChronicle>();
         services.AddHostedService(provider => provider.GetRequiredService<GroupChronicle>());
         services.AddHostedService(provider => new RegistryChronicle(

@@ -18,7 +18,7 @@ internal sealed partial class OperatorService
     {
         var view = group.Current;
         var (standing, held, isMember, unserving) = await ReadSignsAsync(view, context);
-        var received = (long)traffic.Read().DatagramsReceived;
+        var (received, ofLate) = ((long)traffic.Read().DatagramsReceived, recentTraffic.Read());
         // Side by side: one after the other they may take longer than crux waits.
         var lines = isMember ? orders.TestLinesAsync(null, context.CancellationToken) : Task.FromResult<IReadOnlyList<LineReport>>([]);
         var slow = await AtDesk(Task.WhenAll(WhyUnservedAsync(unserving, view.Size, context), isMember ? heldUp.FindAsync(held, view, context.CancellationToken) : Task.FromResult<Finding?>(null)));
@@ -33,6 +33,8 @@ internal sealed partial class OperatorService
             .. LackingRules.Of(rules.Current),
             .. Doctor.OfSelf(view, standing, held, node, LastToLeave(view), received),
             Slowness.Of(standing),
+            Slowness.OfQueue(ofLate),
+            StrayDatagrams.OfAnybody(ofLate, standing, view),
             .. ofLines.Where(finding => !finding.IsTrouble),
         ]);
     }

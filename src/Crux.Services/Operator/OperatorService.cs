@@ -15,6 +15,7 @@ internal sealed partial class OperatorService(
     GroupChronicle chronicle,
     IBootReport boot,
     ITrafficReport traffic,
+    RecentTraffic recentTraffic,
     IRegistryReport registry,
     OperatorEvents events,
     LogLevelOverrides logLevels,
@@ -73,8 +74,11 @@ internal sealed partial class OperatorService(
         };
         StandingShape.Fill(reply, standing, view, address => Doctor.WhoWasShutOut(address, view, held, chronicle.LastHeardOf));
         // Who is outside lacks leader, steward and members for that reason, and is told of it alone.
-        reply.Warnings.Add(outside is null ? OperatorWarnings.OfFlock(reply, view, node.Name, steps, unreachable, LastToLeave(view)) : [outside]);
-        reply.Warnings.Add(OperatorWarnings.OfNode(reply, steps, logLevels.List().Count));
+        reply.Warnings.Add(outside is null ? OperatorWarnings.OfFlock(reply, node.Name, steps, unreachable, LastToLeave(view)) : [outside]);
+        var ofLate = recentTraffic.Read();
+        if (outside is null && StrayDatagrams.Warning(reply, ofLate, standing, view) is { } stray)
+            reply.Warnings.Add(stray);
+        reply.Warnings.Add(OperatorWarnings.OfNode(ofLate, steps, logLevels.List().Count));
         reply.Warnings.Add(StandingShape.Warnings(standing, view));
         reply.Warnings.Add(outside is null ? LossyLines.OfBeats(standing, view).Select(sign => $"{sign} See 'crux doctor'.") : []);
         reply.Warnings.Add(LackingRules.Of(rules.Current).Select(lack => $"{lack.What} See 'crux doctor'."));

@@ -5,15 +5,9 @@ namespace Crux.Services.Operator;
 /// <summary>What an operator should know without having asked. Each sentence ends in the command that tells more.</summary>
 internal static class OperatorWarnings
 {
-    /// <summary>Unreadable datagrams are worth a word from one in this many on: a stray scanner is not, a wrong secret is.</summary>
-    private const ulong RejectedShare = 20;
-
-    /// <summary>Dropped datagrams are worth a word from one in this many on.</summary>
-    private const ulong DroppedShare = 1000;
-
     /// <summary>What a member lacks of its flock.</summary>
     /// <param name="lastToLeave">The last member to leave the view that is not back; null where none is known.</param>
-    public static IEnumerable<string> OfFlock(GetStatusReply status, GroupSnapshot view, string ownName, IReadOnlyList<BootStep> boot, IReadOnlyList<string> unreachable, Member? lastToLeave)
+    public static IEnumerable<string> OfFlock(GetStatusReply status, string ownName, IReadOnlyList<BootStep> boot, IReadOnlyList<string> unreachable, Member? lastToLeave)
     {
         // First, because most of the others follow from it.
         if (status.Unelected.Length > 0)
@@ -41,28 +35,18 @@ internal static class OperatorWarnings
             yield return "Steward is away: look-ups are answered from this node's cache. See 'crux leader'.";
         if (status.Steward == StewardState.Rebuilding)
             yield return "Steward is being rebuilt: what it lists is true, and not yet everything. See 'crux services'.";
-        // The counters never forget: what was cured long ago is no news.
-        if (status.Traffic is { } traffic && traffic.DatagramsRejected * RejectedShare > traffic.DatagramsReceived
-            && status.Unread.Where(source => source.Ago.ToTimeSpan() < Doctor.Recent && !IsMember(source, view)).ToList() is { Count: > 0 } recent)
-        {
-            yield return $"{traffic.DatagramsRejected} of {traffic.DatagramsReceived} datagrams could not be read"
-                + (recent.Any(source => Doctor.SpeaksOtherSecret(source.Why)) ? ": another secret, name or bloc is near. See 'fulcrum check'." : $", the last one from {recent[0].Address}: {UnreadReasons.Explain(recent[0].Why)}. See 'crux doctor'.");
-        }
     }
 
     /// <summary>What is wrong with the node itself, be it a member or not.</summary>
-    public static IEnumerable<string> OfNode(GetStatusReply status, IReadOnlyList<BootStep> boot, int logOverrides)
+    public static IEnumerable<string> OfNode(Traffic ofLate, IReadOnlyList<BootStep> boot, int logOverrides)
     {
         foreach (var step in boot.Where(step => step.State == BootState.Failed))
             yield return $"Start-up step '{step.Name}' failed: {step.Problem} See 'crux boot'.";
-        if (status.Traffic is { } traffic && traffic.DatagramsDropped * DroppedShare > traffic.DatagramsReceived)
-            yield return $"{traffic.DatagramsDropped} datagrams found the queue full: this machine is too busy. See 'crux watch'.";
+        if (Slowness.OfQueue(ofLate) is { } full)
+            yield return $"{full.What} See 'crux doctor'.";
         if (logOverrides > 0)
             yield return $"{Count(logOverrides, "log level is", "log levels are")} overridden for a while. See 'crux log list'.";
     }
-
-    // Who has just come has no keys at first, and can't read those who have.
-    private static bool IsMember(UnreadSourceInfo source, GroupSnapshot view) => view.Members.Any(member => member.Status == MemberStatus.Alive && member.Address.ToString() == source.Address);
 
     private static string Count(int count, string one, string many) => $"{count} {(count == 1 ? one : many)}";
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Crux.Machines.Flock;
+using Crux.Protos;
 
 namespace Crux.Services.Operator;
 
@@ -11,6 +12,9 @@ internal static class Slowness
 
     /// <summary>And one that is longer than this: others begin to doubt the node, and its log warns.</summary>
     public static readonly TimeSpan LongStall = TimeSpan.FromSeconds(1.5);
+
+    /// <summary>Dropped datagrams are worth a word from one in this many on.</summary>
+    private const ulong DroppedShare = 1000;
 
     private const string Load = "other programs ('top'), a quota of its cgroup ('systemctl show fulcrum -p CPUQuotaPerSecUSec')";
 
@@ -29,6 +33,12 @@ internal static class Slowness
                 $"Look for what takes its processor time: {Load}, the hypervisor ('vmstat 1': st), or a flood ('crux status' counts what it receives). It is back at its full pace within half a minute of that.")
             : null;
     }
+
+    /// <summary>Null where hardly a datagram was dropped of late.</summary>
+    public static Finding? OfQueue(Traffic ofLate) => ofLate.DatagramsDropped * DroppedShare > ofLate.DatagramsReceived
+        ? new("queue-full", true, $"{ofLate.DatagramsDropped} datagrams found the queue full within two minutes: more came than this node could read.",
+            $"Look for a flood ('crux status' names who sends what can't be read), or for what takes its processor time: {Load}.")
+        : null;
 
     private static string Describe(IReadOnlyList<Stall> stalls, Instant now)
     {

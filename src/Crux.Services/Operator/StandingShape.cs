@@ -25,7 +25,7 @@ internal static class StandingShape
             AbsorbedInto = Bytes(standing.Sealing.AbsorbedInto),
             Orders = (uint)standing.Orders,
         };
-        reply.Foreigners.Add(standing.Foreigners.Select(foreigner => new ForeignFlockInfo
+        reply.Foreigners.Add(standing.ForeignersIn(view).Select(foreigner => new ForeignFlockInfo
         {
             Bloc = foreigner.Bloc,
             Flock = foreigner.Flock,
@@ -59,7 +59,7 @@ internal static class StandingShape
 
     public static IEnumerable<string> Warnings(FlockStanding standing, GroupSnapshot view)
     {
-        foreach (var clone in standing.ClonesIn(view))
+        foreach (var clone in standing.RecentClones)
             yield return $"{clone.Text} See 'crux doctor'.";
         if (Slowness.Of(standing) is { } slow)
             yield return $"{slow.What} See 'crux doctor'.";
