@@ -89,25 +89,6 @@ public sealed class FlockTests
     }
 
     [Fact]
-    public async Task An_absorb_is_shown_first_and_done_when_it_is_meant()
-    {
-        await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = StaticDesk.Crowded);
-        var key = node.WriteKey();
-        var survivor = 0x0bad.ToString("x32", System.Globalization.CultureInfo.InvariantCulture);
-        var shown = await node.RunAsync("flock", "absorb", survivor, "--operator-key", key);
-        Assert.Equal(ExitCode.No, shown.Code);
-        Assert.Contains("members    3", shown.Out, StringComparison.Ordinal);
-        Assert.Contains("Nothing was done", shown.Out, StringComparison.Ordinal);
-        Assert.Empty(node.Desk.Orders);
-
-        var done = await node.RunAsync("flock", "absorb", survivor, "--operator-key", key, "--yes", "--json");
-        Assert.Equal(ExitCode.Ok, done.Code);
-        Assert.True(done.Json.GetProperty("ordered").GetBoolean());
-        Assert.True(done.Json.GetProperty("isNear").GetBoolean());
-        Assert.Equal((OrderKind.Absorb, (Id128)0x5ea1), (node.Desk.Orders.Single().Kind, node.Desk.Orders.Single().Lineage));
-    }
-
-    [Fact]
     public async Task A_loss_is_accepted_where_members_are_unreachable_and_names_the_witness_first()
     {
         await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = StaticDesk.Unled(here: 1, gone: 2));

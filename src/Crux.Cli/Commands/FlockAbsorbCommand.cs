@@ -42,37 +42,62 @@ internal static class FlockAbsorbCommand
     private static async Task<int> AbsorbAsync(CommandRun run, NodeConnection node, Id128 into, string key, bool isMeant, CancellationToken cancellationToken)
     {
         var sealing = await node.Operator.GetSealingAsync(new GetSealingRequest(), node.Within(cancellationToken));
+        if (!sealing.AbsorbedInto.IsEmpty)
+            throw new Failure(ExitCode.Refused, $"This flock is to go into {Words.Hex(sealing.AbsorbedInto)} already, and has not met it. To name another, or none, seal it again first: 'crux flock seal --expect N'.");
         if (sealing.Uuid.IsEmpty)
             throw new Failure(ExitCode.Refused, "This flock is not sealed: it joins any flock of the same bloc and name as soon as they meet, without an order.");
         var services = await node.Operator.ListServicesAsync(new ListServicesRequest(), node.Within(cancellationToken));
         var name = into.ToString();
         if (Words.Hex(sealing.Uuid) == name)
             throw new Failure(ExitCode.Refused, "A flock can't be absorbed into itself: run this on a node of the flock that is to end, and name the one that survives.");
-        var isNear = sealing.Foreigners.Any(foreigner => !foreigner.Uuid.IsEmpty && Words.Hex(foreigner.Uuid) == name);
+        var isNear = await IsNearAsync(node, sealing, name, cancellationToken);
+        var keys = await node.Operator.GetKeysAsync(new GetKeysRequest(), node.Within(cancellationToken));
         if (isMeant)
         {
             var payload = new byte[16];
             into.Write(payload);
             await OperatorOrders.GiveAsync(node, key, OrderKind.Absorb, payload, cancellationToken);
         }
-        var answer = new AbsorbJson(isMeant, Words.Hex(sealing.Uuid), name, isNear, sealing.Members, (uint)services.Entries.Count, sealing.Orders);
+        var answer = new AbsorbJson(
+            isMeant, Words.Hex(sealing.Uuid), name, isNear, Rotation.Hex(keys.SecretTag), sealing.Members, (uint)services.Entries.Count, sealing.Orders,
+            keys.NeedsApproval, [.. keys.ShutOut.Select(other => Words.Hex(other.NodeId))]);
         run.Answer(() => answer, screen => Write(answer, screen));
         if (!isNear)
-            run.Warn("That flock was not met yet. Until it is, these nodes belong to no sealed flock, and would take in unsealed newcomers. See 'crux doctor ADDRESS' with an address of it.");
+            run.Warn("That flock was not met of late. Until it is, these nodes belong to no sealed flock, and would take in unsealed newcomers. See 'crux doctor ADDRESS' with an address of it.");
         if (isMeant)
             return ExitCode.Ok;
         run.Warn("Nothing was done. Run it again with --yes.");
         return ExitCode.No;
     }
 
+    // Bloc and name are part of the key that lets a node in: released for a flock of others, this one would stay unsealed.
+    private static async Task<bool> IsNearAsync(NodeConnection node, GetSealingReply sealing, string uuid, CancellationToken cancellationToken)
+    {
+        var own = await node.Operator.GetAuthorityAsync(new GetAuthorityRequest(), node.Within(cancellationToken));
+        var met = sealing.Foreigners.Where(foreigner => !foreigner.Uuid.IsEmpty && Words.Hex(foreigner.Uuid) == uuid).ToList();
+        if (met is [var other, ..] && !met.Exists(foreigner => (foreigner.Bloc, foreigner.Flock) == (own.Bloc, own.Flock)))
+        {
+            throw new Failure(ExitCode.Refused, $"That flock is {other.Bloc}/{other.Flock}, and this one {own.Bloc}/{own.Flock}: only one of the same bloc and name can take it in. "
+                + $"To move a machine there, start its fulcrum with --bloc {other.Bloc} --flock {other.Flock} and an empty --state.");
+        }
+        return met.Count > 0;
+    }
+
     private static void Write(AbsorbJson answer, Terminal terminal)
     {
         terminal.Out.WriteLine($"{(answer.Ordered ? "ends     " : "would end")}  {answer.From}");
-        terminal.Out.WriteLine($"goes into  {answer.Into}{(answer.IsNear ? ", which is near" : ", which was not met yet")}");
+        terminal.Out.WriteLine($"goes into  {answer.Into}{(answer.IsNear ? ", which is near" : ", which was not met of late")}");
+        terminal.Out.WriteLine($"secret     tag {answer.SecretTag}: they join only if 'crux key show' there says the same");
         terminal.Out.WriteLine($"members    {answer.Members}: each joins anew, and needs approval where that flock asks for it");
         terminal.Out.WriteLine($"services   {answer.Services}: their entries are dropped and registered anew within their next beats");
         terminal.Out.WriteLine($"records    the birth record, the secondary keys, and {answer.Orders} operator's orders: lost");
         terminal.Out.WriteLine("rules      lost, with the keys that were taken back: until a node has that flock's rules, its services answer everybody who can reach them");
+        if (answer.NeedsApproval)
+            terminal.Out.WriteLine("admission  by approval: lost, unless that flock asks for it too");
+        if (answer.ShutOut.Count > 0)
+            terminal.Out.WriteLine("shut out   lost: these get in with the flock file, unless 'crux node revoke ID' is given in that flock");
+        foreach (var id in answer.ShutOut)
+            terminal.Out.WriteLine($"           {id}");
     }
 
     private static bool TryRead(string text, out Id128 uuid)

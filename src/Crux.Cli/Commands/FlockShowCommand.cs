@@ -39,13 +39,19 @@ internal static class FlockShowCommand
         else
             Line("sealed", Words.Hex(sealing.Uuid), Tone.Strong);
         if (!sealing.Uuid.IsEmpty)
-            Line("on disk", sealing.Holders > 1 ? $"{sealing.Holders} of {sealing.Members} members" : "here; the leader knows of the others");
+            Line("on disk", Holders(sealing));
         if (sealing.WaitsFor.Length > 0)
             Line("waits", sealing.WaitsFor, Tone.Warn);
         if (!sealing.AbsorbedInto.IsEmpty)
-            Line("goes into", Words.Hex(sealing.AbsorbedInto), Tone.Warn);
+            Line("goes into", $"{Words.Hex(sealing.AbsorbedInto)}, once they meet; 'crux flock seal' takes that back", Tone.Warn);
         Line("orders", $"{sealing.Orders} remembered");
         foreach (var foreigner in sealing.Foreigners)
             Line("foreign", $"{foreigner.Bloc}/{foreigner.Flock} at {foreigner.Address}{(foreigner.Uuid.IsEmpty ? ", not sealed" : $", sealed as {Words.Hex(foreigner.Uuid)}")}", Tone.Bad);
     }
+
+    // Each member tells one leader, once.
+    private static string Holders(GetSealingReply sealing) =>
+        sealing.Holders >= sealing.Members ? $"{sealing.Members} of {sealing.Members} members"
+        : sealing.Holders > 1 ? $"at least {sealing.Holders} of {sealing.Members} members"
+        : "here; others are counted by whoever leads when they get it";
 }

@@ -1,4 +1,5 @@
 namespace Crux.Cli.Json;
 
 /// <summary><c>crux flock absorb --json</c>: what is lost, or would be.</summary>
-internal sealed record AbsorbJson(bool Ordered, string From, string Into, bool IsNear, uint Members, uint Services, uint Orders);
+internal sealed record AbsorbJson(
+    bool Ordered, string From, string Into, bool IsNear, string SecretTag, uint Members, uint Services, uint Orders, bool NeedsApproval, IReadOnlyList<string> ShutOut);
