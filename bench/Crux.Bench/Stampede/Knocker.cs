@@ -11,11 +11,16 @@ internal sealed class Knocker : IDisposable
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
     private readonly ManualResetEventSlim _over = new();
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly Task _knocking;
+    private long _knocks;
 
     // On a thread of its own: the members fill the pool.
     public Knocker(NetAddress door, int perSecond) =>
         _knocking = Task.Factory.StartNew(() => Run(door.ToEndPoint(), perSecond), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    /// <summary>The tries a second that he has reached so far, also those for which the line was full.</summary>
+    public double Rate => Interlocked.Read(ref _knocks) / _clock.Elapsed.TotalSeconds;
 
     public void Dispose()
     {
@@ -41,8 +46,10 @@ internal sealed class Knocker : IDisposable
 
     private void Run(IPEndPoint door, int perSecond)
     {
-        var clock = Stopwatch.StartNew();
-        for (var knocks = 0L; !_over.Wait(knocks < clock.Elapsed.TotalSeconds * perSecond ? TimeSpan.Zero : Pause); knocks++)
+        while (!_over.Wait(Rate < perSecond ? TimeSpan.Zero : Pause))
+        {
             Knock(door);
+            Interlocked.Increment(ref _knocks);
+        }
     }
 }

@@ -51,7 +51,7 @@ internal static class StampedeRun
             var attending = await Task.Factory.StartNew(() => Play(members, leader, clock, cancellationToken), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             process.Refresh();
             return new(
-                Invariant($"{count:N0} members; the leader {(isBusy ? "is busy and " : "")}has {share}") + (knocks > 0 ? Invariant($"; a stranger connects {knocks:N0} times a second") : ""),
+                Invariant($"{count:N0} members; the leader {(isBusy ? "is busy and " : "")}has {share}") + (stranger is null ? "" : Invariant($"; a stranger tried to connect {stranger.Rate:N0} times a second")),
                 Invariant($"{attending:N0} attend after {clock.Elapsed.TotalSeconds:0} s; the leader spent {(process.TotalProcessorTime - before).TotalMilliseconds / count:0.0} ms a member, and held {process.PeakWorkingSet64 >> 20} MiB at most"),
                 Invariant($"all within {Limit.TotalSeconds} s"),
                 attending == count);
