@@ -58,6 +58,7 @@ public sealed class AbsorbTests
         node.Desk.Standing = node.Desk.Standing with { Sealing = new SealStatus(0, 0, "", AbsorbedInto: 0x77) };
         Assert.Contains("crux flock seal", (await AbsorbAsync(node, "--yes")).Error, StringComparison.Ordinal);
         Assert.Contains("crux flock seal", (await node.RunAsync("flock", "show")).Out, StringComparison.Ordinal);
+        Assert.Contains("crux flock seal", (await node.RunAsync("doctor")).Out, StringComparison.Ordinal);
     }
 
     private static async Task<StaticNode> BesideAsync(ForeignSighting other)

@@ -78,7 +78,7 @@ internal static class FlockAbsorbCommand
         if (met is [var other, ..] && !met.Exists(foreigner => (foreigner.Bloc, foreigner.Flock) == (own.Bloc, own.Flock)))
         {
             throw new Failure(ExitCode.Refused, $"That flock is {other.Bloc}/{other.Flock}, and this one {own.Bloc}/{own.Flock}: only one of the same bloc and name can take it in. "
-                + $"To move a machine there, start its fulcrum with --bloc {other.Bloc} --flock {other.Flock} and an empty --state.");
+                + $"To move a machine there, start its fulcrum with --bloc {other.Bloc} --flock {other.Flock}: it takes nothing of this flock along.");
         }
         return met.Count > 0;
     }

@@ -13,6 +13,8 @@ internal static class Doctor
     private const string CompareFiles = "Compare the fingerprint of the flock file there with the one here: 'fulcrum check' prints it. After a 'crux secret replace' only the file made then is right, "
         + "though members keep the old one. Copy the right file, mode 0600, and restart fulcrum there.";
 
+    private const string Renaming = "Change it on the side that is to end: that leaves its seal, its rules and its revocations behind.";
+
     /// <summary>What the local node's own state tells.</summary>
     /// <param name="lastToLeave">The last member to leave the view that is not back; null where none is known.</param>
     public static IEnumerable<Finding> OfSelf(GroupSnapshot view, FlockStanding standing, KeyReport keys, NodeFacts node, Member? lastToLeave, long datagramsReceived)
@@ -234,9 +236,14 @@ internal static class Doctor
     {
         var own = node.FlockId.Split('/', 2);
         if (stranger.Bloc != own[0])
-            return new("wrong-bloc", true, $"{address} is of bloc '{stranger.Bloc}', and this node of '{own[0]}'; the secret is the same.", "If they belong together, start both with the same --bloc.");
+            return new("wrong-bloc", true, $"{address} is of bloc '{stranger.Bloc}', and this node of '{own[0]}'; the secret is the same.", $"If they belong together, start both with the same --bloc. {Renaming}");
         if (stranger.Flock != own[^1])
-            return new("wrong-name", true, $"{address} is of flock '{stranger.Flock}', and this node of '{own[^1]}'; secret and bloc are the same.", "If they belong together, start both with the same --flock.");
+            return new("wrong-name", true, $"{address} is of flock '{stranger.Flock}', and this node of '{own[^1]}'; secret and bloc are the same.", $"If they belong together, start both with the same --flock. {Renaming}");
+        if (standing.Sealing is { Uuid: var uuid, AbsorbedInto: var target } && uuid == 0 && target != 0)
+        {
+            return new("foreign-flock", true, $"{address} belongs to the sealed flock {stranger.Uuid}. This node is to go into {target}, and has not got there.",
+                "If that flock has replaced its secret ('crux key show' there and here), restart fulcrum here with its new flock file. 'crux flock seal' takes the order back.");
+        }
         return new("foreign-flock", true,
             $"{address} belongs to the sealed flock {stranger.Uuid}, and this node to {standing.Sealing.Uuid}; secret, bloc and name are the same.",
             "Separate their networks, or take one into the other: 'crux flock absorb' on a node of the one that is to end. This is told until they have not met for ten minutes; in a wide range, for hours.");
