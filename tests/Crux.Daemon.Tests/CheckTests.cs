@@ -63,6 +63,7 @@ public sealed class CheckTests : IDisposable
     [InlineData("1.sock", "is no socket")]
     [InlineData("1.sock/file", "is no socket")]
     [InlineData("state1/flock/tests/mill/vote", "vote is damaged")]
+    [InlineData("state1/flock/tests/mill/group/rules", "rules is damaged")]
     public async Task A_file_that_a_start_would_stumble_over_is_told(string name, string lesson)
     {
         var path = Path.Combine(_files.Directory, name);

@@ -14,11 +14,12 @@ internal static class Checkup
         var options = configuration.Options;
         var findings = new List<Finding>();
         findings.AddRange(Configuration(configuration));
+        FlockFile? file = null;
         if (!string.IsNullOrWhiteSpace(options.FlockFile))
-            findings.Add(File(options));
+            findings.Add(File(options, out file));
         findings.Add(Identities(options.Identities));
         await NetworkAsync(options, findings);
-        findings.Add(StateCheck.Look(options));
+        findings.Add(StateCheck.Look(options, file));
         findings.Add(SocketCheck.Look(options.Socket));
         findings.AddRange(MachineCheck.Look());
         return findings;
@@ -35,11 +36,12 @@ internal static class Checkup
             yield return Finding.Ok("configuration", $"Node {configuration.Options.Name} of flock {configuration.Options.FlockId}.");
     }
 
-    private static Finding File(CruxNodeOptions options)
+    private static Finding File(CruxNodeOptions options, out FlockFile? file)
     {
+        file = null;
         try
         {
-            var file = FlockFile.Read(options.FlockFile);
+            file = FlockFile.Read(options.FlockFile);
             return Finding.Ok("flock file", $"{options.FlockFile}, fingerprint {file.Fingerprint}: it is the same on all nodes of a flock whose secret was never replaced.");
         }
         catch (FlockFileException problem)

@@ -1,5 +1,5 @@
 using Crux.Node;
-using Crux.Node.Flock;
+using Crux.Node.Security;
 
 namespace Crux.Daemon.Check;
 
@@ -8,7 +8,7 @@ internal static class StateCheck
 {
     private const string Check = "state";
 
-    public static Finding Look(CruxNodeOptions options)
+    public static Finding Look(CruxNodeOptions options, FlockFile? file)
     {
         var directory = options.StateDirectory;
         if (string.IsNullOrWhiteSpace(directory))
@@ -21,7 +21,7 @@ internal static class StateCheck
         try
         {
             if (options.Problems().Count == 0)
-                FlockStore.Check(directory, new BlocId(options.Bloc), options.Flock);
+                KeptState.Check(options, file);
             return CruxNode.FindIdentity(directory) is { } id
                 ? Finding.Ok(Check, $"{directory} keeps the key of node {id}.")
                 : Finding.Ok(Check, $"{directory} can be written; the node's key is made at the first start.");

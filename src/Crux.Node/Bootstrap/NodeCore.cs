@@ -43,6 +43,7 @@ internal sealed record NodeCore(NodeIdentity Identity, NodeDoors Doors, FlockDri
             identity = NodeIdentity.Load(options.StateDirectory);
             var bloc = new BlocId(options.Bloc);
             store = FlockStore.Open(options.StateDirectory, bloc, options.Flock);
+            KeptState.RefuseOtherRoot(options, store.Memory, file, identity.Signer);
             var plan = AddressPlan.Make(options.Address, options.Port, options.Ranges, options.Contacts);
             confab = network.Open(plan);
             // All of them first: a node that others have seen and that can't answer them is worse than one that failed to start.

@@ -61,12 +61,12 @@ public sealed class FlockStore : IDisposable
 
     /// <summary>Reads what is there as a start would. Changes nothing.</summary>
     /// <exception cref="NodeStartException">A file is damaged, or can't be used; the message says what to do.</exception>
-    public static void Check(string stateDirectory, BlocId bloc, string flock)
+    public static FlockMemory Peek(string stateDirectory, BlocId bloc, string flock)
     {
         var directory = DirectoryOf(stateDirectory, bloc, flock);
         try
         {
-            ReadAll(directory);
+            return ReadAll(directory);
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
@@ -122,9 +122,8 @@ public sealed class FlockStore : IDisposable
     public static string Cure(DurableKind kind) => kind switch
     {
         DurableKind.Vote =>
-            "Restore it from a backup of this very machine that is newer than its last start; or, to come back as a new node, move it and "
-            + $"{NodeKeyStore.FileName} away and start again. Never remove it alone: a node that forgets its vote may vote twice.",
-        DurableKind.Keys => "Move it away and start again: the node then asks its flock to be admitted anew.",
+            $"Move it and {NodeKeyStore.FileName} away and start again, as a new node. Never remove it alone, nor take it from a backup: a node that forgets its vote may vote twice.",
+        DurableKind.Keys => "Move it away and start again: the node then asks its flock to be admitted anew. If the secret was ever replaced, it needs the newest flock file for that.",
         DurableKind.Birth => "Copy it from any other node of the flock; where there is none, restore it from a backup.",
         DurableKind.Boots => "Move it away and start again: it counts starts, and nothing hangs on it but which of two copies of one machine was there first.",
         DurableKind.Attributes => "Move it away and start again, and set this node's attributes anew with 'crux node set'.",

@@ -32,14 +32,15 @@ public sealed class FileGroupStore : IGroupStore
     /// <exception cref="NodeStartException">The directory can't be used; the message says what to do.</exception>
     public static FileGroupStore Open(string stateDirectory, BlocId bloc, string flock)
     {
-        var directory = Path.Combine(FlockStore.DirectoryOf(stateDirectory, bloc, flock), DirectoryName);
+        var store = Peek(stateDirectory, bloc, flock);
+        var directory = store._directory;
         try
         {
             Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             // Left by a write that a power cut ended: its rename never came, so nobody was told that it was there.
             foreach (var leftover in Directory.EnumerateFiles(directory, "*.tmp"))
                 File.Delete(leftover);
-            return new FileGroupStore(directory);
+            return store;
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
@@ -47,6 +48,9 @@ public sealed class FileGroupStore : IGroupStore
                 $"What this node keeps of its flock's rules, in {directory}, can't be used: {problem.Message} Make it readable and writable for the user that runs fulcrum.", problem);
         }
     }
+
+    /// <summary>The same for reading alone: nothing is made, or tidied.</summary>
+    internal static FileGroupStore Peek(string stateDirectory, BlocId bloc, string flock) => new(Path.Combine(FlockStore.DirectoryOf(stateDirectory, bloc, flock), DirectoryName));
 
     /// <summary>Where a key's content lies.</summary>
     public string PathOf(string key) => NameRules.Holds(key) ? Path.Combine(_directory, key) : throw new ArgumentException($"A key needs {NameRules.InWords}.", nameof(key));

@@ -96,7 +96,7 @@ public sealed class FlockStoreTests : IDisposable
         for (var length = 0; length < whole.Length; length++)
         {
             File.WriteAllBytes(VotePath, whole[..length]);
-            Assert.Contains("Restore it from a backup", Assert.Throws<NodeStartException>(Open).Message, StringComparison.Ordinal);
+            Assert.Contains("as a new node", Assert.Throws<NodeStartException>(Open).Message, StringComparison.Ordinal);
         }
     }
 

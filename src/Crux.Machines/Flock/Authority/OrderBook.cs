@@ -1,4 +1,3 @@
-using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Durable;
 using Crux.Machines.Flock.Events;
 
@@ -53,12 +52,7 @@ internal sealed class OrderBook
         _state = state;
         if (state.Memory.Of(DurableKind.Orders) is not { } kept)
             return;
-        var reader = new WireReader(kept.Span);
-        _floor = reader.UInt64();
-        while (!reader.AtEnd && !reader.Failed && OperatorOrder.TryRead(reader.Take(reader.UInt16()), out var order))
-            _orders.Add(order);
-        if (reader.Failed || !reader.AtEnd || _orders.Count > MaxHeld)
-            throw new FlockMemoryException(DurableKind.Orders, "The operator's orders on disk are of another version of fulcrum. Start the version that wrote them.");
+        (_floor, _orders) = OrderMemory.Read(kept.Span);
         // An earlier version kept more, which no newcomer would take: it would wait for ever to know all that this node knows.
         Trim();
         Recount();
@@ -271,17 +265,7 @@ internal sealed class OrderBook
     }
 
     // Nobody waits for it: an order that a crash takes from this disk comes back from any other member, and is then done again.
-    private void Save()
-    {
-        var writer = new WireWriter(new byte[sizeof(ulong) + (MaxHeld * (2 + OperatorOrder.MaxBytes))]);
-        writer.UInt64(_floor);
-        foreach (var order in _orders)
-        {
-            writer.UInt16((ushort)order.Raw.Length);
-            writer.Bytes(order.Raw.Span);
-        }
-        _state.Durable.Put(DurableKind.Orders, writer.Written);
-    }
+    private void Save() => _state.Durable.Put(DurableKind.Orders, OrderMemory.Write(_floor, _orders));
 
     private void Recount()
     {
