@@ -1,4 +1,5 @@
 using System.Collections;
+using Crux.Simulator.Scenarios;
 
 namespace Crux.Simulator;
 
@@ -20,9 +21,17 @@ internal sealed class Connectivity
     public void Cut(IEnumerable<int> from, IEnumerable<int> to)
     {
         if (_cuts.Count == MaxCuts)
-            throw new InvalidOperationException($"More than {MaxCuts} cuts at once.");
+            throw new ScenarioException($"A run has at most {MaxCuts} cuts at once, and a partition is two: heal in between.");
         Touch();
         _cuts.Add((SetOf(from), SetOf(to)));
+    }
+
+    /// <summary>Puts a new node on the side of every cut on which another is.</summary>
+    public void PutBeside(int node, int other)
+    {
+        foreach (var side in _cuts.SelectMany(cut => new[] { cut.From, cut.To }).Where(side => Holds(side, other)))
+            Add(side, node);
+        Touch();
     }
 
     public void Heal()
@@ -61,11 +70,14 @@ internal sealed class Connectivity
     {
         var set = new BitArray(0);
         foreach (var node in nodes)
-        {
-            if (node >= set.Length)
-                set.Length = Math.Max(node + 1, set.Length * 2);
-            set[node] = true;
-        }
+            Add(set, node);
         return set;
+    }
+
+    private static void Add(BitArray set, int node)
+    {
+        if (node >= set.Length)
+            set.Length = Math.Max(node + 1, set.Length * 2);
+        set[node] = true;
     }
 }

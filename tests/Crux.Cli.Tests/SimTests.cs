@@ -160,6 +160,20 @@ public sealed class SimTests
     }
 
     [Fact]
+    public async Task A_file_of_any_name_is_named_so_that_a_shell_finds_it_and_is_not_drawn_over()
+    {
+        using var folder = new TemporaryFolder();
+        var file = folder.At("bob's own.json");
+        await File.WriteAllTextAsync(file, """{ "nodes": 2, "expect": { "leastReplays": 1 } }""", TestContext.Current.CancellationToken);
+        Assert.Equal(ExitCode.Usage, (await Transcript.OfAsync("sim", "run", file, "--svg", file)).Code);
+        Assert.Contains($@"Again: crux sim run '{folder.Path}/bob'\''s own.json' --seed 1", (await Transcript.OfAsync("sim", "run", file)).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_file_without_an_end_is_not_read_to_it() =>
+        Assert.Contains("a scenario has at most", (await Transcript.OfAsync("sim", "run", "/dev/zero")).Error, StringComparison.Ordinal);
+
+    [Fact]
     public async Task The_list_names_what_ships()
     {
         var run = await Transcript.OfAsync("sim", "list", "--json");

@@ -94,10 +94,9 @@ internal static class SimCommand
             if (File.Exists(file))
             {
                 using var stream = File.OpenRead(file);
-                using var bytes = new MemoryStream();
+                var bytes = new byte[ScenarioReader.MaxBytes + 1];
                 isPipe = !stream.CanSeek;
-                stream.CopyTo(bytes);
-                return ScenarioReader.Read(file, bytes.ToArray());
+                return ScenarioReader.Read(file, bytes.AsSpan(0, stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false)));
             }
             if (ScenarioLibrary.Names.Contains(file))
                 return ScenarioLibrary.Read(file);

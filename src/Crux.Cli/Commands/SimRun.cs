@@ -11,12 +11,16 @@ internal sealed class SimRun(CommandRun run, ulong seed, int seeds, int parallel
 {
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromSeconds(1);
 
+    private string Source => run.Parsed.GetValue<string>("FILE")!;
+
     public int Run(ScenarioFile scenario, int? nodes, double? loss, CancellationToken stop)
     {
         if (svg is "")
             throw new Failure(ExitCode.Usage, "--svg names no file.");
         if (svg is not null && seeds > 1)
             throw new Failure(ExitCode.Usage, "--svg draws one seed; leave out --seeds.");
+        if (File.Exists(svg) && Path.GetFullPath(svg) == Path.GetFullPath(Source))
+            throw new Failure(ExitCode.Usage, "--svg names the scenario itself, which is not overwritten: name another file.");
         scenario = scenario with { Nodes = nodes ?? scenario.Nodes, Network = loss is { } lost ? scenario.Network with { Loss = lost } : scenario.Network };
         var replay = Replay(nodes, loss);
         try
@@ -94,7 +98,7 @@ internal sealed class SimRun(CommandRun run, ulong seed, int seeds, int parallel
     {
         var more = (nodes is { } count ? string.Create(CultureInfo.InvariantCulture, $" --nodes {count}") : "")
             + (loss is { } lost ? string.Create(CultureInfo.InvariantCulture, $" --loss {lost}") : "");
-        var file = run.Parsed.GetValue<string>("FILE");
+        var file = Source.All(it => char.IsLetterOrDigit(it) || it is '/' or '.' or '-' or '_') ? Source : $"'{Source.Replace("'", @"'\''", StringComparison.Ordinal)}'";
         return it => string.Create(CultureInfo.InvariantCulture, $"crux sim run {file} --seed {it}{more}");
     }
 }

@@ -25,6 +25,9 @@ internal sealed class MembershipInvariants(IReadOnlyList<SimulatedNode> nodes, C
 
     public int FalseEvictions { get; private set; }
 
+    /// <summary>So many false evictions are only counted, and are no breach.</summary>
+    public int Tolerated { get; set; }
+
     /// <summary>Healthy nodes that were evicted by anybody.</summary>
     public int Lost => _lost.Count;
 
@@ -90,7 +93,7 @@ internal sealed class MembershipInvariants(IReadOnlyList<SimulatedNode> nodes, C
         }
         FalseEvictions++;
         _lost.Add(subject.Index);
-        return (Invariant.NoFalseEviction, $"{reporter.Name} evicted {subject.Name}, which is healthy.");
+        return FalseEvictions <= Tolerated ? null : (Invariant.NoFalseEviction, $"{reporter.Name} evicted {subject.Name}, which is healthy.");
     }
 
     private (Invariant, string)? BreachOfComing(SimulatedNode reporter, in LifeChange change, long at)

@@ -15,6 +15,9 @@ public static class ScenarioReader
     /// <summary>Steps of a timeline.</summary>
     public const int MaxSteps = 10_000;
 
+    /// <summary>The longest file: nobody writes more by hand, and a wrong file name should not fill the memory.</summary>
+    public const int MaxBytes = 1 << 20;
+
     private const int MaxContacts = 64, MaxName = 64, MaxAbout = 400, MaxRacks = 1_000, MaxFlocks = 16;
 
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
@@ -27,8 +30,8 @@ public static class ScenarioReader
 
     internal static ScenarioFile Read(string file, ReadOnlySpan<byte> utf8, Action<string, string>? heard)
     {
-        if (utf8.Length > JsonPart.MaxBytes)
-            throw new ScenarioException(file, 1, $"The file has {utf8.Length} bytes; a scenario has at most {JsonPart.MaxBytes}.");
+        if (utf8.Length > MaxBytes)
+            throw new ScenarioException(file, 1, $"The file is too long: a scenario has at most {MaxBytes} bytes.");
         var root = new Section(file, "scenario", JsonPart.Parse(file, utf8), heard);
         var network = NetworkReader.Read(root.Object("network"), new NetworkConditions { UnresolvedProbes = 256 });
         var startsSettled = root.Choice("start", "cold", "cold", "settled") == "settled";

@@ -16,6 +16,11 @@ public sealed class EmptyPassTests
     [InlineData("this is for 7 nodes, and there were 6", """{ "do": "await" }, { "do": "starve", "nodes": "first:7" }""")]
     [InlineData("not rest within 1 s: no node runs but outcasts", """{ "do": "await" }, { "do": "loss", "nodes": "all", "inbound": 0.6 }, { "do": "await", "within": "1s" }""")]
     [InlineData("at the end no node runs", """{ "do": "await" }, { "do": "crash", "nodes": "all" }""")]
+    [InlineData("node3 was off from then", """{ "do": "await" }, { "do": "crash", "nodes": [3] }, { "do": "loss", "nodes": [2, 3], "inbound": 0.1 }""")]
+    [InlineData("its nodes were off from then", """{ "do": "await" }, { "do": "crash", "nodes": 2 }, { "do": "partition", "nodes": "same" }""")]
+    [InlineData("have yet to start", """{ "do": "crash", "at": "2.5s", "nodes": "first:6" }""")]
+    [InlineData("nothing is cut", """{ "do": "await" }, { "do": "heal" }""")]
+    [InlineData("on one wire already", """{ "do": "await" }, { "do": "crossWire" }""")]
     public void A_step_that_does_nothing_or_a_goal_that_is_about_nobody_fails_the_run(string lesson, string timeline) =>
         Assert.Contains(Run($$"""{ "nodes": 6, "runOn": "1s", "timeline": [{{timeline}}] }""").Failures, failure => failure.Contains(lesson, StringComparison.Ordinal));
 
@@ -103,6 +108,42 @@ public sealed class EmptyPassTests
     [Fact]
     public void Forged_datagrams_that_are_shorter_than_a_header_are_no_fault_of_the_flock() =>
         Assert.Empty(Run("""{ "nodes": 3, "timeline": [{ "do": "await" }, { "do": "flood", "forged": true, "bytes": 4, "perSecond": 10, "for": "1s" }] }""").Violations);
+
+    [Theory]
+    [InlineData("at that very moment", """{ "nodes": 3, "runOn": "0s", "timeline": [{ "do": "await" }, { "do": "network", "network": { "loss": 1 } }] }""")]
+    [InlineData("leaderChanges: not counted", """
+        { "nodes": 6, "timeline": [{ "do": "await" }, { "do": "partition" }, { "do": "await" }, { "do": "crash", "nodes": "leader" }], "expect": { "leaderChanges": 0, "rest": false } }
+        """)]
+    public void What_was_not_looked_at_does_not_hold(string lesson, string text) => Assert.Contains(lesson, Assert.Single(Run(text).Failures), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("""{ "nodes": 6, "timeline": [{ "do": "clockRate" }], "expect": { "fullView": "10s" } }""")]
+    [InlineData("""{ "nodes": 6, "timeline": [{ "do": "await" }, { "do": "crash" }, { "do": "starve", "nodes": "same" }, { "do": "powerOn", "after": "5s" }, { "do": "await" }] }""")]
+    [InlineData("""{ "nodes": 6, "flocks": [{ "wire": "a" }, { "wire": "b" }], "timeline": [{ "do": "await" }, { "do": "crossWire" }, { "do": "await" }], "expect": { "leaderChanges": 1 } }""")]
+    [InlineData("""
+        { "nodes": 4, "timeline": [{ "do": "stutter", "at": "45s", "stall": "10s", "period": "11s", "together": true, "for": "10s" }], "expect": { "falseEvictions": 9, "rest": false } }
+        """)]
+    public void What_is_as_its_file_expects_holds(string text)
+    {
+        var result = Run(text);
+        Assert.Empty(result.Failures);
+        Assert.Empty(result.Violations);
+    }
+
+    [Theory, InlineData("reuseAddress"), InlineData("clone"), InlineData("duplicateAddress")]
+    public void A_machine_that_comes_during_a_partition_is_no_bridge(string step)
+    {
+        var run = new ScenarioRun(Read($$"""{ "nodes": 6, "runOn": "1s", "timeline": [{ "do": "await" }, { "do": "partition", "nodes": "first:3" }, { "do": "{{step}}", "nodes": [1] }] }"""), 1);
+        run.Run(TestContext.Current.CancellationToken);
+        Assert.Equal((true, false, false), (run.World.Links.Connects(6, 0), run.World.Links.Carries(6, 5), run.World.Links.Carries(5, 6)));
+    }
+
+    [Theory]
+    [InlineData("flock 'beta' gets none", """{ "nodes": 20, "flocks": [{ "share": 99 }, { "name": "beta" }] }""")]
+    [InlineData("rack 'r2' gets none", """{ "nodes": 20, "racks": [{ "share": 99 }, { "at": "1m" }] }""")]
+    [InlineData("mine:2: There are nodes 0 to 2", "{ \"nodes\": 3, \"timeline\": [\n{ \"do\": \"crash\", \"nodes\": [7] }] }")]
+    public void A_world_that_lacks_what_its_file_names_is_not_run(string lesson, string text) =>
+        Assert.Contains(lesson, Assert.Throws<ScenarioException>(() => Run(text)).Message, StringComparison.Ordinal);
 
     private static ScenarioFile Read(string text) => ScenarioReader.Read("mine.json", Encoding.UTF8.GetBytes(text));
 

@@ -8,9 +8,6 @@ namespace Crux.Simulator.Scenarios.Reading;
 /// <summary>A JSON value that knows its line. Comments and trailing commas are allowed; a key that stands twice is not.</summary>
 internal sealed record JsonPart(JsonTokenType Kind, string Text, int Line, IReadOnlyList<JsonPart> Items, IReadOnlyList<(string Key, int Line, JsonPart Value)> Keys)
 {
-    /// <summary>The longest file: nobody writes more by hand, and a wrong file name should not fill the memory.</summary>
-    public const int MaxBytes = 1 << 20;
-
     private static readonly JsonReaderOptions Form = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip, MaxDepth = 16 };
 
     public static JsonPart Parse(string file, ReadOnlySpan<byte> utf8)

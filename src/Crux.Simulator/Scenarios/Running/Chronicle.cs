@@ -35,6 +35,9 @@ internal sealed class Chronicle(FlockSimulation world)
 
     public int LeaderChanges { get; private set; }
 
+    /// <summary>Whether anything is cut, or a flock is on several wires. Meanwhile no <see cref="LeaderChanges"/> are counted.</summary>
+    public bool IsSplit { get; private set; }
+
     public IReadOnlyList<TimelineEntry> Entries => _entries;
 
     public IReadOnlyList<ConvergencePoint> Points => _points;
@@ -74,7 +77,9 @@ internal sealed class Chronicle(FlockSimulation world)
     {
         var (running, full, identical, agreed, fenced) = (0, 0, true, true, true);
         CountViews();
-        foreach (var part in world.Rest.Parts())
+        var parts = world.Rest.Parts();
+        IsSplit = world.Links.IsCut || (parts.Count > 1 && parts.DistinctBy(part => part[0].Flock).Count() < parts.Count);
+        foreach (var part in parts)
         {
             var standing = world.Rest.StandingOf(part);
             running += part.Count;
@@ -82,7 +87,7 @@ internal sealed class Chronicle(FlockSimulation world)
             identical &= standing.IsIdentical;
             agreed &= standing.Leader is not null;
             fenced &= standing.IsFenced;
-            if (standing.Leader is { } leader && !world.Links.IsCut)
+            if (standing.Leader is { } leader && !IsSplit)
                 Follow(part[0].Flock, leader);
         }
         FullSince = identical && running > 0 ? FullSince ?? world.Now : null;

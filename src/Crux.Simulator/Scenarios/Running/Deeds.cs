@@ -16,10 +16,12 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
 
     /// <summary>The last steps that gave each node a loss, a hunger and a stutter: the end of an earlier one does not end them.</summary>
     private readonly Dictionary<int, Step> _losses = [], _hungers = [], _stutters = [];
+    private readonly IdleSteps _idle = new(world);
+    private readonly List<(Step Step, string Why)> _refused = [];
     private int _order;
 
-    /// <summary>What could not be done, and so fails the run.</summary>
-    public List<string> Refused { get; } = [];
+    /// <summary>At the end: what could not be done or came to nothing, and so fails the run.</summary>
+    public IEnumerable<string> Refused => _refused.Concat(_idle.FindUnfelt()).Select(it => string.Create(CultureInfo.InvariantCulture, $"line {it.Step.Line}: {it.Why}"));
 
     /// <summary>Processes that were told to end, and still run.</summary>
     public int Retiring { get; private set; }
@@ -41,7 +43,7 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
         var isForAll = step.Kind is StepKind.Heal or StepKind.Network or StepKind.CrossWire;
         var nodes = isForAll ? [] : picker.Pick(step);
         chronicle.Tell(Describe(step, nodes));
-        if (!isForAll && IdleSteps.FindProblem(step, nodes, world) is { } problem)
+        if (_idle.FindProblem(step, nodes) is { } problem)
             Refuse(step, problem);
         if (world.Now + step.For is { } until && until > LastUntil)
             LastUntil = until;
@@ -164,12 +166,13 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
         }
     }
 
-    // Another machine where this one stands: on the same wire, and of the same flock, which credentials alone don't tell.
+    // Another machine where this one stands: on the same wire and side of any cut, and of the same flock, which credentials alone don't tell.
     private int AddLike(int node, NetAddress address, int keyOf)
     {
         var like = world.Nodes[node];
         var added = world.Nodes[world.AddNode(address, like.Credentials, keyOf)];
         (added.Wire, added.Flock) = (like.Wire, like.Flock);
+        world.Links.PutBeside(added.Index, node);
         // Machines tell of their rack, so it is part of a history: where there is but one, newcomers have always come without.
         if (scenario.Racks.Count > 1)
             added.Rack = like.Rack;
@@ -230,7 +233,7 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
             _ends.Enqueue(end, (world.Now + it, _order++));
     }
 
-    private void Refuse(Step step, string why) => Refused.Add(string.Create(CultureInfo.InvariantCulture, $"line {step.Line}: {why}"));
+    private void Refuse(Step step, string why) => _refused.Add((step, why));
 
     private static string Describe(Step step, IReadOnlyList<int> nodes)
     {

@@ -3,10 +3,35 @@ using System.Globalization;
 namespace Crux.Simulator.Scenarios.Running;
 
 /// <summary>Tells of a step that would do less than its file says: a run that held without its fault shows nothing.</summary>
-internal static class IdleSteps
+internal sealed class IdleSteps(FlockSimulation world)
 {
+    // A fault may be laid for machines that are off, if one of them starts later.
+    private readonly List<(Step Step, IReadOnlyList<int> Nodes, int Boots)> _laid = [];
+    private (Step Step, TimeSpan At)? _last;
+
     /// <summary>What the step lacks, in words; null where it can be done to these nodes.</summary>
-    public static string? FindProblem(Step step, IReadOnlyList<int> nodes, FlockSimulation world)
+    public string? FindProblem(Step step, IReadOnlyList<int> nodes)
+    {
+        _last = (step, world.Now);
+        return step.Kind switch
+        {
+            StepKind.Network => null,
+            StepKind.Heal => world.Links.IsCut ? null : "nothing is cut: 'heal' mends a 'partition' or a 'oneWay', and other faults end by their 'for'",
+            StepKind.CrossWire => world.Nodes.Any(node => node.Wire != 0) ? null : "all are on one wire already: give each flock a 'wire' of its own",
+            _ => FindProblemOfNodes(step, nodes),
+        };
+    }
+
+    /// <summary>At the end: the steps of which no node has felt anything, and why.</summary>
+    public IEnumerable<(Step Step, string Why)> FindUnfelt()
+    {
+        foreach (var (step, nodes, _) in _laid.Where(it => BootsOf(it.Nodes) == it.Boots))
+            yield return (step, $"{(nodes is [var one] ? $"{world.Nodes[one].Name} was" : "its nodes were")} off from then to the end");
+        if (_last is var (last, at) && at == world.Now)
+            yield return (last, "the run ended at that very moment: give it a 'runOn', or a 'wait'");
+    }
+
+    private string? FindProblemOfNodes(Step step, IReadOnlyList<int> nodes)
     {
         var fit = nodes.Where(node => Fits(step.Kind, world.Nodes[node])).ToHashSet();
         if (fit.Count == 0)
@@ -15,8 +40,23 @@ internal static class IdleSteps
             return string.Create(CultureInfo.InvariantCulture, $"this is for {step.Nodes.Count} nodes, and there were {nodes.Count}");
         if (step.Nodes.Kind == NodePickKind.Numbers && fit.Count < nodes.Count)
             return string.Create(CultureInfo.InvariantCulture, $"node{nodes.First(node => !fit.Contains(node))} {(step.Kind == StepKind.PowerOn ? "is on already" : "does not run")}");
-        return step.Kind is StepKind.Partition or StepKind.OneWay && nodes.Count == world.Count ? "these are all nodes, so there is nobody to cut them off from" : null;
+        if (nodes.Count(node => !fit.Contains(node) && world.Nodes[node].Boots == 0) is > 0 and var late)
+            return string.Create(CultureInfo.InvariantCulture, $"{late} of its nodes have yet to start, and would be spared: await something first");
+        if (step.Kind is StepKind.Partition or StepKind.OneWay && nodes.Count == world.Count)
+            return "these are all nodes, so there is nobody to cut them off from";
+        if (step.Kind is StepKind.Partition or StepKind.OneWay or StepKind.Loss or StepKind.FlipFlop or StepKind.Starve or StepKind.Stutter or StepKind.Flood)
+            Lay(step, nodes);
+        return null;
     }
+
+    private void Lay(Step step, IReadOnlyList<int> nodes)
+    {
+        // Of a list each one is meant; of a rack, whoever runs.
+        IEnumerable<IReadOnlyList<int>> meant = step.Nodes.Kind == NodePickKind.Numbers ? nodes.Chunk(1) : [[.. nodes]];
+        _laid.AddRange(meant.Where(some => !some.Any(node => world.Nodes[node].IsOn)).Select(some => (step, some, BootsOf(some))));
+    }
+
+    private int BootsOf(IReadOnlyList<int> nodes) => nodes.Sum(node => world.Nodes[node].Boots);
 
     private static bool Fits(StepKind kind, SimulatedNode node) => kind switch
     {

@@ -3,7 +3,7 @@ using Crux.Machines;
 namespace Crux.Simulator.Scenarios.Running;
 
 /// <summary>Finds the nodes that a step means.</summary>
-internal sealed class NodePicker(FlockSimulation world, ScenarioFile scenario, SeededRandom random)
+internal sealed class NodePicker(FlockSimulation world, SeededRandom random)
 {
     private IReadOnlyList<int> _last = [];
 
@@ -38,7 +38,7 @@ internal sealed class NodePicker(FlockSimulation world, ScenarioFile scenario, S
 
     private List<int> Numbers(IReadOnlyList<int> numbers) => numbers.All(number => number < world.Count)
         ? [.. numbers.Distinct()]
-        : throw new ScenarioException($"{scenario.Name}: there are nodes 0 to {world.Count - 1}, and a step names node {numbers.Max()}.");
+        : throw new ScenarioException($"There are nodes 0 to {world.Count - 1}, and a step names node {numbers.Max()}.");
 
     private List<int> Where(Func<SimulatedNode, bool> holds) => [.. world.Nodes.Where(holds).Select(node => node.Index)];
 

@@ -53,11 +53,12 @@ public sealed class ScenarioRun
         _random = new SeededRandom(Mix.Two(seed, 78));
         (_world, _lastBoot) = WorldOfScenario.Build(scenario, seed, _random, workers);
         _disturbedAt = _lastBoot;
+        _world.Membership.Tolerated = scenario.Expect.FalseEvictions;
         _chronicle = new Chronicle(_world);
         _measures = new Measures(_world, hasColdStart: !scenario.StartsSettled);
         (_operator, _keys) = (new Operator(_world, scenario), new KeyWatch(_world));
         _leases = new LeaseWatch(_world, scenario.RestWithin);
-        _deeds = new Deeds(_world, new NodePicker(_world, scenario, _random), _random, _chronicle, _operator, scenario);
+        _deeds = new Deeds(_world, new NodePicker(_world, _random), _random, _chronicle, _operator, scenario);
     }
 
     /// <summary>Hears the virtual time and how many of how many nodes have the full view, some times a second of virtual time.</summary>
@@ -94,6 +95,8 @@ public sealed class ScenarioRun
             EndPhase();
             if (_scenario.Expect.Rest && (Emptiness ?? _world.Unrest(evenInDoubt: true)) is { } unrest)
                 _failures.Add($"rest: at the end {unrest}");
+            if (_scenario.Expect.LeaderChanges is not null && _chronicle.IsSplit)
+                _failures.Add("leaderChanges: not counted, for a flock is in parts at the end and has no leader that all follow: join them first");
             return Conclude(_world.Breaches);
         }
     }
@@ -110,14 +113,21 @@ public sealed class ScenarioRun
         }
         if (!step.Disturbs)
             return;
-        EndPhase();
         // What is done before any machine runs is part of the world that they start in.
         if (!_disturbed && (_world.Now > TimeSpan.Zero || _scenario.StartsSettled))
         {
             _disturbed = true;
+            EndPhase();
             _chronicle.Mark();
         }
-        _deeds.Do(step);
+        try
+        {
+            _deeds.Do(step);
+        }
+        catch (ScenarioException impossible)
+        {
+            throw new ScenarioException(_scenario.Name, step.Line, impossible.Message);
+        }
         if (step.Kind is StepKind.PowerOn or StepKind.ReuseAddress or StepKind.Move or StepKind.Clone or StepKind.DuplicateAddress)
             _lastBoot = TimeSpan.FromTicks(Math.Max(_lastBoot.Ticks, _world.Now.Ticks + step.Over.Ticks));
         (_disturbedAt, _blamed) = (TimeSpan.FromTicks(Math.Max(_world.Now.Ticks + step.Over.Ticks, _lastBoot.Ticks)), false);

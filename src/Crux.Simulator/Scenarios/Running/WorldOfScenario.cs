@@ -26,6 +26,8 @@ internal static class WorldOfScenario
     /// <returns>The world, and when its last machine starts.</returns>
     public static (FlockSimulation World, TimeSpan LastBoot) Build(ScenarioFile scenario, ulong seed, SeededRandom random, int workers)
     {
+        RefuseEmpty(scenario, Share(scenario.Nodes, scenario.Flocks, flock => flock.Share), flock => $"flock '{flock.Name}'");
+        RefuseEmpty(scenario, Share(scenario.Nodes, scenario.Racks, rack => rack.Share), rack => $"rack '{rack.Name}'");
         var addresses = (uint)Math.Ceiling(scenario.Nodes / scenario.Density);
         var world = new FlockSimulation(new SimulationOptions
         {
@@ -45,6 +47,12 @@ internal static class WorldOfScenario
             Add(world, scenario, flock, count);
         LayWires(world, scenario);
         return (world, Boot(world, scenario, random));
+    }
+
+    private static void RefuseEmpty<T>(ScenarioFile scenario, List<(T Of, int Count)> shares, Func<T, string> nameOf)
+    {
+        if (shares.FindIndex(share => share.Count == 0) is >= 0 and var empty)
+            throw new ScenarioException($"{scenario.Name}: {nameOf(shares[empty].Of)} gets none of the {scenario.Nodes} nodes. Give it a greater 'share', or take more nodes.");
     }
 
     private static void Add(FlockSimulation world, ScenarioFile scenario, FlockPlan flock, int count)
