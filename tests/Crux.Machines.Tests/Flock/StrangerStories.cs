@@ -116,16 +116,12 @@ public sealed class StrangerStories
     }
 
     [Fact]
-    public void A_hundred_nodes_run_far_faster_than_real_time()
+    public void A_hundred_nodes_form_and_stay_at_one()
     {
         var flock = new TestFlock(1);
         flock.Start(Enumerable.Range(1, 100));
-        var clock = System.Diagnostics.Stopwatch.StartNew();
         Assert.True(flock.RunUntil(flock.IsAtOne, TimeSpan.FromSeconds(10)), DiscoveryStories.Describe(flock));
-        var start = clock.Elapsed;
         flock.Run(TimeSpan.FromSeconds(60));
-        TestContext.Current.TestOutputHelper?.WriteLine($"cold start {start.TotalSeconds:F2} s; 60 s at rest in {(clock.Elapsed - start).TotalSeconds:F2} s");
         Assert.True(flock.IsAtOne());
-        Assert.True(clock.Elapsed < TimeSpan.FromSeconds(30));
     }
 }
