@@ -3,6 +3,7 @@ using System.Globalization;
 using Crux.Cli.Json;
 using Crux.Cli.Text;
 using Crux.Machines.Flock.Authority;
+using Crux.Machines.Registry;
 using Crux.Protos;
 
 namespace Crux.Cli.Commands;
@@ -57,8 +58,8 @@ internal static class FlockRefoundCommand
         if (answer.Former.Count == 0)
             terminal.Out.WriteLine("former     not known here: this node was started after they were lost");
         foreach (var voter in answer.Former)
-            terminal.Out.WriteLine($"former     {voter.Name} at {voter.Address}: {voter.Presence}{(voter.Presence is "here" or "revoked" ? "" : "; if it comes back, it is a member and votes no more")}");
-        terminal.Out.WriteLine($"voters     {string.Join(", ", answer.Voters)}");
+            terminal.Out.WriteLine($"former     {OneLine.Of(voter.Name)} at {OneLine.Of(voter.Address)}: {voter.Presence}{(voter.Presence is "here" or "revoked" ? "" : "; if it comes back, it is a member and votes no more")}");
+        terminal.Out.WriteLine($"voters     {OneLine.Of(string.Join(", ", answer.Voters))}");
         terminal.Out.WriteLine($"terms      from {answer.FirstTerm.ToString(CultureInfo.InvariantCulture)} on: what a leader of the former voters says is refused");
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Crux.Cli.Json;
 using Crux.Cli.Text;
+using Crux.Machines.Registry;
 using Crux.Protos;
 
 namespace Crux.Cli.Commands;
@@ -36,13 +37,13 @@ internal static class LeaderCommand
             {
                 if (!leads)
                 {
-                    terminal.Out.WriteLine(status.Outside ? $"This node is outside of {status.FlockId}, and does not see who leads it." : $"{status.FlockId} has no leader.");
+                    terminal.Out.WriteLine(OneLine.Of(status.Outside ? $"This node is outside of {status.FlockId}, and does not see who leads it." : $"{status.FlockId} has no leader."));
                     return;
                 }
-                terminal.Out.WriteLine($"{new Cell(status.LeaderName, Tone.Strong).For(terminal)} ({address}) leads {status.FlockId} for {SpanText.Brief(leading)}{(self ? ": this node" : "")}.");
+                terminal.Out.WriteLine($"{new Cell(status.LeaderName, Tone.Strong).For(terminal)} ({OneLine.Of(address)}) leads {OneLine.Of(status.FlockId)} for {SpanText.Brief(leading)}{(self ? ": this node" : "")}.");
                 terminal.Out.WriteLine(status.LeaderFenced ? $"Voters elected it: fenced, {Words.TermOf(status)}." : $"Nobody elected it yet: provisional, {Words.TermOf(status)}.");
                 if (status.Voters.Count > 0)
-                    terminal.Out.WriteLine($"The voters are {string.Join(", ", status.Voters)}.");
+                    terminal.Out.WriteLine($"The voters are {OneLine.Of(string.Join(", ", status.Voters))}.");
                 terminal.Out.WriteLine($"Its steward is {Words.Painted(status.Steward).For(terminal)}.");
             });
         if (status.Outside)

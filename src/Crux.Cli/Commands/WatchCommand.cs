@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Crux.Cli.Json;
 using Crux.Cli.Text;
+using Crux.Machines.Registry;
 using Crux.Protos;
 using Grpc.Core;
 
@@ -35,7 +36,7 @@ internal static class WatchCommand
         using var call = node.Operator.WatchEvents(new WatchEventsRequest(), new CallOptions(cancellationToken: cancellationToken));
         await call.ResponseHeadersAsync;
         if (!run.IsJson)
-            await run.Terminal.Error.WriteLineAsync($"Watching {status.Node.Name} ({status.FlockId}); Ctrl-C ends.");
+            await run.Terminal.Error.WriteLineAsync(OneLine.Of($"Watching {status.Node.Name} ({status.FlockId}); Ctrl-C ends."));
         await foreach (var happened in call.ResponseStream.ReadAllAsync(cancellationToken))
         {
             run.Tell(() => new EventJson(Words.At(happened.UnixMs), happened.Kind, happened.Text), terminal => Write(happened, terminal));
