@@ -125,7 +125,7 @@ internal sealed class OrderBook
     public bool Holds(OperatorOrder order) => _orders.Exists(held => held.Fingerprint == order.Fingerprint);
 
     /// <summary>Whether who claims to have signed an order may give it, or the root key lets it stand.</summary>
-    public bool IsByRight(OperatorOrder order) => Roster.RoleOf(order) >= OperatorRoster.RoleFor(order) || _upheld.Contains(order.Digest);
+    public bool IsByRight(OperatorOrder order) => Roster.RoleOf(order) >= OperatorRoster.RoleFor(order) || (UpheldOrders.MayName(order) && _upheld.Contains(order.Digest));
 
     /// <summary>
     /// Whether there may have been an order with this sequence that is remembered no more. Who came later never had it, and no floor above it either: but

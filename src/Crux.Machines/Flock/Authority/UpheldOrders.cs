@@ -13,6 +13,9 @@ public static class UpheldOrders
     /// <summary>The most orders that one order upholds.</summary>
     public const int MaxOrders = OperatorOrder.MaxPayloadBytes / DigestBytes;
 
+    /// <summary>Whether an order can be upheld: what takes the root key, no former operator has ordered by right.</summary>
+    public static bool MayName(OperatorOrder order) => OperatorRoster.RoleFor(order) < OperatorRole.Root;
+
     /// <summary>The payload that names these orders.</summary>
     public static byte[] Write(IReadOnlyList<OperatorOrder> orders)
     {

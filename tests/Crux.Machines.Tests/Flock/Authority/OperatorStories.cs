@@ -41,6 +41,16 @@ public sealed class OperatorStories
         Assert.False(flock.Nodes[0].Machine.Orders.Learn(flock.Order(flock.Nodes[0], OrderKind.Revoke, OrderNodes.Write([Somebody]), signer: flock.Signers.For(9))));
     }
 
+    [Theory, InlineData(OrderKind.Revoke, true), InlineData(OrderKind.Operators, false), InlineData(OrderKind.Uphold, false), InlineData(OrderKind.Absorb, false)]
+    public void Upholding_gives_nobody_the_say_of_the_root_key(OrderKind kind, bool isTaken)
+    {
+        var flock = Sealed(2, 3);
+        var node = flock.Nodes[0];
+        var order = flock.Order(node, kind, OrderNodes.Write([Somebody]), signer: flock.Signers.For(9));
+        Assert.Null(flock.Place(node, flock.Order(node, OrderKind.Uphold, UpheldOrders.Write([order]))));
+        Assert.Equal(isTaken, node.Machine.Orders.IsByRight(order));
+    }
+
     [Fact]
     public void Who_was_taken_back_is_refused_everywhere_and_after_restarts_whatever_it_signed_before()
     {
