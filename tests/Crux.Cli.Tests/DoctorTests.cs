@@ -111,11 +111,12 @@ public sealed class DoctorTests
         Assert.Equal(code, run.Json.GetProperty("findings")[0].GetProperty("code").GetString());
     }
 
-    [Theory, InlineData(Missing), InlineData("10.0.0.7")]
-    public async Task Who_does_not_name_itself_may_be_of_a_foreign_flock_that_is_near(string address)
+    [Theory, InlineData(true, "foreign-flock"), InlineData(false, "wrong-secret")]
+    public async Task Beside_a_foreign_flock_another_secret_is_told_from_one_more_of_its_nodes(bool isNamed, string code)
     {
-        await using var node = await StaticNode.StartAsync(it => (it.Desk.Probe, it.Desk.Standing) = (new ProbeResult(ProbeOutcome.Silence, ProbeOutcome.Answer, null), StaticDesk.Crowded));
-        Assert.Contains("one more of the foreign flock main/other", (await node.RunAsync("doctor", address)).Out, StringComparison.Ordinal);
+        await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = StaticDesk.Crowded with { Unread = [StaticDesk.Crowded.Unread[0] with { IsNamed = isNamed }] });
+        Assert.Contains($"({code})", (await node.RunAsync("doctor", "10.0.0.7")).Out, StringComparison.Ordinal);
+        Assert.Equal(!isNamed, (await node.RunAsync("doctor")).Out.Contains("wrong-secret", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -10,11 +10,12 @@ public sealed class DoctorTests
     public async Task The_doctor_names_what_is_wrong_with_each_missing_node()
     {
         var stopping = TestContext.Current.CancellationToken;
-        await using var flock = await LabFlock.CreateAsync(8, stopping);
+        await using var flock = await LabFlock.CreateAsync(9, stopping);
         var asker = flock.Nodes[0];
         var otherSecret = new FulcrumHost(flock.Lab, flock.Lab.Hosts[3], await LabFlock.MakeSecretAsync(flock.Lab, "other", stopping));
         asker.Start();
         flock.Nodes[1].StartIn("tests", "misspelt", "node2");
+        flock.Nodes[8].StartIn("tests", "misspelt", "node9");
         flock.Nodes[2].StartIn("elsewhere", "lab", "node3");
         otherSecret.Start();
         // Nothing runs on node5. On node6 it runs behind a firewall; node7 is well; the firewall of node8 rejects, as firewalld's does.
@@ -30,6 +31,7 @@ public sealed class DoctorTests
         await SaysAsync(asker, "10.77.0.1", "self", stopping);
         await SaysAsync(asker, "10.77.0.7", "member", stopping);
         await SaysAsync(asker, "10.77.0.2", "wrong-name", stopping);
+        await SaysAsync(asker, "10.77.0.9", "wrong-name", stopping);
         await SaysAsync(asker, "10.77.0.3", "wrong-bloc", stopping);
         await SaysAsync(asker, "10.77.0.4", "wrong-secret", stopping);
         await SaysAsync(asker, "10.77.0.5", "not-running", stopping);

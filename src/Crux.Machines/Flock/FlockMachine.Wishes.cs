@@ -68,7 +68,7 @@ public sealed partial class FlockMachine
             return [];
         Tick(now, outbox);
         var aside = _state.Outbox = new();
-        _introductions.Hello(to, Reach.Unproven);
+        _introductions.Hello(to, Reach.Unproven, isQuestion: true);
         _state.Outbox = outbox;
         return aside.Datagrams is [var hello] ? aside.BytesOf(hello).ToArray() : [];
     }

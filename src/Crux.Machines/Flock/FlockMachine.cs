@@ -185,7 +185,7 @@ public sealed partial class FlockMachine : IDisposable
     public DisownedOrders Disowned => DisownedOrders.Of(_orders, _state.Admission);
 
     /// <summary>From where datagrams came that could not be used, the last heard first.</summary>
-    public IReadOnlyList<UnreadSource> Unread => _unread.Sources;
+    public IReadOnlyList<UnreadSource> Unread => [.. _unread.Sources.Select(source => source with { IsNamed = source.FlockTag is { } tag && _foreigners.Names(tag) })];
 
     /// <summary>The ranges and single addresses at which this node looks for others, and the port in the ranges.</summary>
     public (IReadOnlyList<AddressRange> Ranges, IReadOnlyList<NetAddress> Contacts, ushort Port) Neighbourhood =>
@@ -223,7 +223,7 @@ public sealed partial class FlockMachine : IDisposable
             return;
         }
         _state.Counters.Reject(reason);
-        _unread.Add(now, from, reason);
+        _unread.Add(now, from, reason, reason == RejectReason.ForeignFlock ? Codec.FrameHeader.Read(datagram).FlockTag : null);
         TellOfRejection(from, reason);
         // One of the same secret and another flock is named aloud, and hears this one's name: nothing else of it is believed.
         if (_foreigners.Look(from, datagram))

@@ -15,14 +15,14 @@ internal sealed class UnreadDatagrams
     /// <summary>The sources, the last heard first.</summary>
     public IReadOnlyList<UnreadSource> Sources => [.. _sources.Take(_count).OrderByDescending(source => source.LastAt).ThenBy(source => source.From)];
 
-    public void Add(Instant now, NetAddress from, RejectReason why)
+    public void Add(Instant now, NetAddress from, RejectReason why, ushort? flockTag = null)
     {
         var place = 0;
         for (var i = 0; i < _count; i++)
         {
             if (_sources[i].From == from)
             {
-                _sources[i] = new UnreadSource(from, _sources[i].Count + 1, why, now);
+                _sources[i] = new UnreadSource(from, _sources[i].Count + 1, why, now) { FlockTag = flockTag };
                 return;
             }
             if (_sources[i].LastAt < _sources[place].LastAt)
@@ -30,6 +30,6 @@ internal sealed class UnreadDatagrams
         }
         if (_count < MaxSources)
             place = _count++;
-        _sources[place] = new UnreadSource(from, 1, why, now);
+        _sources[place] = new UnreadSource(from, 1, why, now) { FlockTag = flockTag };
     }
 }

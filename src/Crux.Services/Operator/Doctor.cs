@@ -55,7 +55,7 @@ internal static class Doctor
         // One that was sealed meanwhile is known twice.
         foreach (var foreign in standing.ForeignersIn(view).Select(foreigner => Foreign(foreigner.At, foreigner, node, standing)).Distinct())
             yield return foreign;
-        if (standing.Unread.Where(source => IsRecent(source, standing) && SpeaksOtherSecret(source) && !IsNamed(source.From, standing) && !standing.HasMemberAt(source.From, view)).ToList() is { Count: > 0 } unread)
+        if (standing.Unread.Where(source => IsRecent(source, standing) && SpeaksOtherSecret(source) && !standing.HasMemberAt(source.From, view)).ToList() is { Count: > 0 } unread)
         {
             yield return new("wrong-secret", true,
                 $"{Addresses(unread.Count)} sent datagrams that this node can't read and that name no flock of its secret, the last one {unread[0].From}.",
@@ -172,6 +172,11 @@ internal static class Doctor
             return OtherVersion(address);
         if (unread.Count > 0 && unread.Why == RejectReason.Length)
             return StrayDatagrams.Garbage(unread);
+        if (unread.IsNamed)
+        {
+            return new("foreign-flock", true, $"{address} sends as a node of a foreign flock of this secret does, and does not answer the question for its name.",
+                "'crux flock show' there and here tells the two apart.");
+        }
         if (unread.Count > 0 && !SpeaksOtherSecret(unread) && probe.Udp != ProbeOutcome.Unreadable)
         {
             return standing.ForeignersIn(view).LastOrDefault(foreigner => foreigner.Uuid != 0 && $"{foreigner.Bloc}/{foreigner.Flock}" == node.FlockId) is { } other
@@ -182,7 +187,7 @@ internal static class Doctor
         if (unread.Count > 0 || probe.Udp == ProbeOutcome.Unreadable)
         {
             return new("wrong-secret", true,
-                $"A flock node is at {address} and has another secret: {unread.Count} of its datagrams could not be read here, and it reads none of ours.{OrForeign(standing, view)}",
+                $"A flock node is at {address} and has another secret: {unread.Count} of its datagrams could not be read here, and it reads none of ours.",
                 CompareFiles);
         }
         if (signs.Find(source => source.From.WithPort(0) == host && source.Why is not (RejectReason.Length or RejectReason.Version)) is { Count: > 0 } otherPort)
@@ -190,7 +195,7 @@ internal static class Doctor
         return probe.Tcp switch
         {
             ProbeOutcome.Answer => new("firewall", true,
-                $"{address} takes TCP connections and no UDP comes back: a firewall drops UDP, fulcrum hangs there, or that node has another secret and does not find this one.{OrForeign(standing, view)}",
+                $"{address} takes TCP connections and no UDP comes back: a firewall drops UDP, fulcrum hangs there, or that node has another secret and does not find this one.",
                 $"If 'crux status' there gets no answer, restart fulcrum. Else allow UDP port {address.Port} both ways on both machines ('nft list ruleset'); then compare the flock files' fingerprints with 'fulcrum check'."),
             ProbeOutcome.Refused => new("firewall", true,
                 $"{address.ToIPAddress()} is up, nothing listens on its TCP port {address.Port}, and UDP is swallowed: fulcrum is down there, and a firewall drops UDP.",
@@ -201,11 +206,6 @@ internal static class Doctor
                 $"Ping it; allow UDP and TCP port {address.Port} both ways on both machines."),
         };
     }
-
-    // Of a foreign flock one address is known, and it names itself to this one once a minute: its other nodes look like any that is deaf.
-    private static string OrForeign(FlockStanding standing, GroupSnapshot view) => standing.ForeignersIn(view).LastOrDefault() is { } near
-        ? $" Or it is one more of the foreign flock {near.Bloc}/{near.Flock}, which is near: 'crux flock show' there and here tells."
-        : "";
 
     private static Finding Reached(NetAddress address, FlockStanding standing, Member? missing, long datagramsReceived)
     {
@@ -255,9 +255,7 @@ internal static class Doctor
     /// <summary>Whether something came from there within <see cref="Recent"/>.</summary>
     public static bool IsRecent(UnreadSource source, FlockStanding standing) => source.Count > 0 && standing.ReadAt - source.LastAt < Recent;
 
-    private static bool SpeaksOtherSecret(UnreadSource source) => source.Why is RejectReason.ForeignFlock;
-
-    private static bool IsNamed(NetAddress address, FlockStanding standing) => standing.Foreigners.Any(foreigner => foreigner.At == address || foreigner.Uuid != 0 || foreigner.At.WithPort(0) == address.WithPort(0));
+    private static bool SpeaksOtherSecret(UnreadSource source) => source is { Why: RejectReason.ForeignFlock, IsNamed: false };
 
     private static string Places(FlockStanding standing) =>
         string.Join(", ", standing.Ranges) + (standing.Contacts.Count == 0 ? "" : $" and at {string.Join(", ", standing.Contacts)}");

@@ -24,6 +24,9 @@ internal sealed class Beacons : IDisposable
     /// <summary>The longest: uuid, two names, tag, its own length.</summary>
     public const int MaxBytes = 16 + (2 * (1 + NameRules.MaxLength)) + IFrameCipher.TagBytes + 1;
 
+    /// <summary>One that asks a stranger for its name is filled up to this: no other is as long, so neither is the answer.</summary>
+    public const int QuestionBytes = MaxBytes + 1;
+
     private readonly FlockState _state;
     private readonly IFrameCipherSource _ciphers;
     private readonly byte[] _key;
@@ -37,13 +40,18 @@ internal sealed class Beacons : IDisposable
         _cipher = CipherFor(state.Gate.Salt);
     }
 
+    /// <summary>Whether a datagram whose beacon was read asks for a name.</summary>
+    public static bool IsQuestion(ReadOnlySpan<byte> datagram) => datagram[^1] == QuestionBytes;
+
     /// <summary>Writes this node's beacon behind a frame that is sealed already; returns its length.</summary>
-    public int Write(ReadOnlySpan<byte> frame, Span<byte> target)
+    public int Write(ReadOnlySpan<byte> frame, Span<byte> target, bool isQuestion)
     {
         var writer = new WireWriter(target);
         writer.Id128(_state.Uuid);
         writer.Text(_state.Bloc);
         writer.Text(_state.Flock);
+        if (isQuestion)
+            writer.Next(QuestionBytes - IFrameCipher.TagBytes - 1 - writer.Length).Clear();
         var text = writer.Length;
         Span<byte> nonce = stackalloc byte[IFrameCipher.NonceBytes];
         BinaryPrimitives.WriteUInt64BigEndian(nonce[4..], FrameHeader.Read(frame).Counter);
@@ -60,7 +68,7 @@ internal sealed class Beacons : IDisposable
             return null;
         var header = FrameHeader.Read(datagram);
         var beacon = header.BeaconOf(datagram);
-        if (beacon.Length is < MinBytes or > MaxBytes || !_looks.TryTake(_state.Now))
+        if (beacon.Length is < MinBytes or > QuestionBytes || !_looks.TryTake(_state.Now))
             return null;
         using var cipher = CipherFor(header.Salt);
         Span<byte> nonce = stackalloc byte[IFrameCipher.NonceBytes];
@@ -70,7 +78,7 @@ internal sealed class Beacons : IDisposable
             return null;
         var reader = new WireReader(text);
         var sighting = new ForeignSighting(Uuid: reader.Id128(), Bloc: reader.Text(NameRules.MaxLength), Flock: reader.Text(NameRules.MaxLength), At: from);
-        return !reader.Failed && reader.AtEnd && NameRules.Holds(sighting.Bloc) && NameRules.Holds(sighting.Flock) ? sighting : null;
+        return !reader.Failed && (reader.AtEnd || IsQuestion(datagram)) && NameRules.Holds(sighting.Bloc) && NameRules.Holds(sighting.Flock) ? sighting : null;
     }
 
     public void Dispose()

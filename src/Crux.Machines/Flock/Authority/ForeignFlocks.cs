@@ -32,6 +32,7 @@ internal sealed class ForeignFlocks(FlockState state, Mail mail, Beacons beacons
     private readonly TokenBucket _alarms = new(MaxAlarmsPerMinute, MaxAlarmsPerMinute / 60.0);
     private readonly List<(ForeignSighting Flock, Instant MetAt, Instant AlarmDue)> _met = [];
     private readonly List<(ForeignSighting Flock, int Left)> _underWay = [];
+    private List<ushort>? _tags;
     private Instant _pushDue;
 
     public Instant Due => _underWay.Count == 0 ? Instant.Never : _pushDue;
@@ -40,7 +41,17 @@ internal sealed class ForeignFlocks(FlockState state, Mail mail, Beacons beacons
     public IEnumerable<ForeignSighting> Met => _met.Where(entry => !Absence.IsLong(state, entry.MetAt)).Select(entry => entry.Flock);
 
     /// <summary>Looks at a HELLO that is none for this flock; true where it names another of the same secret, which should hear of this one too.</summary>
-    public bool Look(NetAddress from, ReadOnlySpan<byte> datagram) => beacons.Read(from, datagram) is { } sighting && Learn(sighting);
+    public bool Look(NetAddress from, ReadOnlySpan<byte> datagram)
+    {
+        if (beacons.Read(from, datagram) is not { } sighting || !IsStranger(sighting))
+            return false;
+        Note(FrameHeader.Read(datagram).FlockTag);
+        // A question comes from a doctor's socket, where no node is to be met.
+        return Beacons.IsQuestion(datagram) || Learn(sighting);
+    }
+
+    /// <summary>Whether frames under this flock tag have come with a stranger's beacon: who sends such has this node's secret.</summary>
+    public bool Names(ushort flockTag) => _tags?.Contains(flockTag) == true;
 
     /// <summary>What a member met.</summary>
     public bool OnForeign(ref WireReader reader)
@@ -48,7 +59,8 @@ internal sealed class ForeignFlocks(FlockState state, Mail mail, Beacons beacons
         var sighting = new ForeignSighting(At: reader.Address(), Uuid: reader.Id128(), Bloc: reader.Text(NameRules.MaxLength), Flock: reader.Text(NameRules.MaxLength));
         if (reader.Failed || !reader.AtEnd || !NameRules.Holds(sighting.Bloc) || !NameRules.Holds(sighting.Flock))
             return false;
-        Learn(sighting);
+        if (IsStranger(sighting))
+            Learn(sighting);
         return true;
     }
 
@@ -79,12 +91,21 @@ internal sealed class ForeignFlocks(FlockState state, Mail mail, Beacons beacons
         }
     }
 
+    // A member that was sealed a moment before or after this node is none.
+    private bool IsStranger(ForeignSighting sighting) =>
+        sighting.Bloc != state.Bloc || sighting.Flock != state.Flock || (sighting.Uuid != state.Uuid && sighting.Uuid != 0 && state.Uuid != 0);
+
+    private void Note(ushort flockTag)
+    {
+        _tags ??= [];
+        if (!_tags.Remove(flockTag) && _tags.Count == MaxFlocks)
+            _tags.RemoveAt(0);
+        _tags.Add(flockTag);
+    }
+
     // True where it is worth a word: the first time, and once a minute while it goes on.
     private bool Learn(ForeignSighting sighting)
     {
-        // Not a stranger: a member that was sealed a moment before or after this node.
-        if (sighting.Bloc == state.Bloc && sighting.Flock == state.Flock && (sighting.Uuid == state.Uuid || sighting.Uuid == 0 || state.Uuid == 0))
-            return false;
         var place = _met.FindIndex(entry => entry.Flock.IsSameFlock(sighting));
         var alarmDue = place < 0 ? state.Now : _met[place].AlarmDue;
         if (place >= 0)

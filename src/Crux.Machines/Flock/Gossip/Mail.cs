@@ -34,13 +34,13 @@ internal sealed class Mail(FlockState state)
     public void SendUnbound(NetAddress to, Reach reach, scoped in WireWriter message) => Seal(to, null, reach, message.Length);
 
     /// <summary>To whoever listens there, with this flock's beacon behind it.</summary>
-    public void SendWithBeacon(NetAddress to, Reach reach, scoped in WireWriter message, Beacons beacons)
+    public void SendWithBeacon(NetAddress to, Reach reach, scoped in WireWriter message, Beacons beacons, bool isQuestion)
     {
         var frame = state.Outbox.Reserve();
         if (frame.IsEmpty)
             return;
         var length = state.Gate.Seal(state.Now, to, null, Draft.AsSpan(0, message.Length), frame, hasBeacon: true);
-        length += beacons.Write(frame, frame[length..]);
+        length += beacons.Write(frame, frame[length..], isQuestion);
         state.Outbox.Commit(to, reach, length);
         state.Counters.CountSent(Draft[0], length);
     }

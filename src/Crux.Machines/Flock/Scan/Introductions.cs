@@ -72,14 +72,14 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
 
     private readonly List<LeaderClaim> _claims = [];
 
-    /// <summary>Asks whether anybody is there.</summary>
-    public void Hello(NetAddress to, Reach reach)
+    /// <summary>Asks whether anybody is there; where it <paramref name="isQuestion"/>, a node of a foreign flock answers too.</summary>
+    public void Hello(NetAddress to, Reach reach, bool isQuestion = false)
     {
         var message = mail.Write(MessageKind.Hello);
         state.Gate.Cookies.Bake(state.Now, CookiePurpose.Hello, to, 0, message.Next(CookieJar.CookieBytes));
         message.UInt64(state.SealTag);
         message.Next(HelloPayloadBytes - message.Length).Clear();
-        mail.SendWithBeacon(to, reach, message, beacons);
+        mail.SendWithBeacon(to, reach, message, beacons, isQuestion);
     }
 
     /// <summary>Asks a node that speaks as if it were known to introduce itself.</summary>
