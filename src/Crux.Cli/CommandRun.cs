@@ -167,9 +167,11 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
     // An order that the flock may not have heard of is no success, whatever the command said of it.
     private async Task<int> AskOpenAsync(NodeConnection node, Func<NodeConnection, CancellationToken, Task<int>> command, CancellationToken cancellationToken)
     {
+        node.Believed = parsed.GetValue(options.Believe) ?? [];
         try
         {
             var code = await command(node, cancellationToken);
+            Warn(node.Scrutiny?.Unkept ?? "");
             Warn(node.Unheard);
             return code == ExitCode.Ok && node.Unheard.Length > 0 ? ExitCode.No : code;
         }

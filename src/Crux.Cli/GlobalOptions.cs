@@ -66,6 +66,9 @@ internal sealed class GlobalOptions
 
     public Option<string?> NodeId { get; }
 
+    /// <summary>Only of the commands that give orders.</summary>
+    public Option<string[]> Believe { get; } = new("--believe") { Description = "Take the node's word for the one thing that crux doubted under this id", HelpName = "ID" };
+
     public Option<bool> Json { get; }
 
     public Option<TimeSpan> Timeout { get; }

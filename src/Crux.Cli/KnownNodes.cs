@@ -1,5 +1,3 @@
-using Crux.Node.Security;
-
 namespace Crux.Cli;
 
 /// <summary>
@@ -8,45 +6,28 @@ namespace Crux.Cli;
 /// </summary>
 internal sealed class KnownNodes
 {
-    /// <summary>The longest file: 10,000 nodes and more.</summary>
-    public const int MaxBytes = 2 << 20;
-
-    private readonly string _path;
+    private readonly KeyCompanion _file;
     private readonly Dictionary<NodeId, string> _names = [];
 
-    private KnownNodes(string path) => _path = path;
+    private KnownNodes(string path) => _file = new(path);
 
-    public string Path => _path;
+    public string Path => _file.Path;
 
     /// <summary>Whether the list is so old that it should be read anew.</summary>
-    public bool IsOld => !File.Exists(_path) || DateTime.UtcNow - File.GetLastWriteTimeUtc(_path) > TimeSpan.FromHours(1);
+    public bool IsOld => !File.Exists(Path) || DateTime.UtcNow - File.GetLastWriteTimeUtc(Path) > TimeSpan.FromHours(1);
 
     /// <summary>The list that belongs to a key; empty where there is none yet.</summary>
     /// <exception cref="Failure">It can't be used; the message says what to do.</exception>
     public static KnownNodes Of(string keyPath)
     {
         var known = new KnownNodes(keyPath + ".nodes");
-        if (!File.Exists(known._path))
-            return known;
-        try
+        foreach (var line in known._file.ReadLines("move it away, and name a node with --node-id once more"))
         {
-            // Whoever may change it says whom the operator talks to.
-            if ((File.GetUnixFileMode(known._path) & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)) != 0)
-                throw new Failure(ExitCode.Refused, $"{known._path} can be changed by others than its owner. Run 'chmod 600 {known._path}'.");
-            if (new FileInfo(known._path).Length > MaxBytes)
-                throw new Failure(ExitCode.Refused, $"{known._path} is longer than {MaxBytes} bytes: move it away, and name a node with --node-id once more.");
-            foreach (var line in File.ReadLines(known._path))
-            {
-                var words = line.Split(' ', 2);
-                if (NodeId.TryParse(words[0], out var id))
-                    known._names[id] = words[^1];
-            }
-            return known;
+            var words = line.Split(' ', 2);
+            if (NodeId.TryParse(words[0], out var id))
+                known._names[id] = words[^1];
         }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
-        {
-            throw new Failure(ExitCode.Refused, $"{known._path} can't be read: {problem.Message}");
-        }
+        return known;
     }
 
     /// <summary>Takes nodes off a key's list that its operator has just shut out: whoever has one of them could answer in the place of another, and would be believed.</summary>
@@ -58,10 +39,10 @@ internal sealed class KnownNodes
             var known = Of(keyPath);
             if (!shutOut.Any(known.Contains))
                 return "";
-            var learntAt = File.GetLastWriteTimeUtc(known._path);
+            var learntAt = File.GetLastWriteTimeUtc(known.Path);
             known.Learn([], isWhole: false, shutOut);
             // Of the others it is as old as it was.
-            File.SetLastWriteTimeUtc(known._path, learntAt);
+            File.SetLastWriteTimeUtc(known.Path, learntAt);
             return "";
         }
         catch (Failure unkept)
@@ -88,14 +69,6 @@ internal sealed class KnownNodes
             _names[id] = name;
         foreach (var id in shutOut)
             _names.Remove(id);
-        var lines = _names.Select(member => $"{member.Key} {member.Value}\n").Order(StringComparer.Ordinal);
-        try
-        {
-            DurableFile.Replace(_path, System.Text.Encoding.ASCII.GetBytes(string.Concat(lines)));
-        }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
-        {
-            throw new Failure(ExitCode.Refused, $"{_path} can't be written: {problem.Message}");
-        }
+        _file.WriteLines(_names.Select(member => $"{member.Key} {member.Value}").Order(StringComparer.Ordinal));
     }
 }

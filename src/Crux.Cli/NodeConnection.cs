@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Crux.Machines.Flock.Authority;
 using Crux.Protos;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -12,6 +13,7 @@ internal sealed class NodeConnection : IDisposable
     private const int MaxAnswerBytes = 64 << 20;
 
     private readonly GrpcChannel _channel;
+    private ClaimedAuthority? _authority;
 
     private NodeConnection(Stream first, Func<CancellationToken, Task<Stream>> connect, DateTime deadline)
     {
@@ -80,8 +82,33 @@ internal sealed class NodeConnection : IDisposable
     /// <summary>Who has that order, as the end of a sentence.</summary>
     public string Spread => Unheard.Length == 0 ? "every member has it within seconds" : "only those that this node reaches have it";
 
+    /// <summary>The ids of the doubts in which the operator takes the node's word.</summary>
+    public IReadOnlyList<string> Believed { get; set; } = [];
+
+    /// <summary>What <see cref="GetScrutinyAsync"/> gave; null until then.</summary>
+    public OrderScrutiny? Scrutiny { get; private set; }
+
+    /// <summary>What the node says of operators and orders; it is asked once.</summary>
+    public async Task<ClaimedAuthority> GetAuthorityAsync(CancellationToken cancellationToken) =>
+        _authority ??= new(await Operator.GetAuthorityAsync(new GetAuthorityRequest(), Within(cancellationToken)));
+
+    /// <summary>The same, beside what the command's key has seen before.</summary>
+    /// <exception cref="Failure">The key or its files can't be used; the message says what to do.</exception>
+    public async Task<OrderScrutiny> GetScrutinyAsync(string keyPath, CancellationToken cancellationToken)
+    {
+        if (Scrutiny is not null)
+            return Scrutiny;
+        using var key = OperatorOrders.Read(keyPath);
+        var known = new KnownFlocks(keyPath);
+        return Scrutiny = new(await GetAuthorityAsync(cancellationToken), known, OperatorRoster.KeyOf(key.PublicKey), Believed);
+    }
+
     /// <summary>For a call that is one question and one answer.</summary>
     public CallOptions Within(CancellationToken cancellationToken) => new(deadline: Deadline, cancellationToken: cancellationToken);
 
-    public void Dispose() => _channel.Dispose();
+    public void Dispose()
+    {
+        _authority?.Dispose();
+        _channel.Dispose();
+    }
 }

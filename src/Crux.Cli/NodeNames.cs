@@ -42,6 +42,10 @@ internal static class NodeNames
         })];
     }
 
+    /// <summary>The words with the ids that were signed for them: which those are, only the node has said.</summary>
+    public static string WithIds(IEnumerable<string> words, IEnumerable<NodeId> ids) =>
+        string.Join(", ", words.Zip(ids, (word, id) => NodeId.TryParse(word, out _) ? word : $"{word} ({id})"));
+
     /// <summary>The names that the node which is asked knows: of members, of nodes that wait, and of those that are shut out.</summary>
     public static async Task<Dictionary<NodeId, string>> KnownAsync(NodeConnection node, CancellationToken cancellationToken)
     {

@@ -3,7 +3,6 @@ using Crux.Cli.Json;
 using Crux.Cli.Text;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
-using Crux.Protos;
 
 namespace Crux.Cli;
 
@@ -13,8 +12,8 @@ internal static class OperatorChange
     public static async Task<int> AddAsync(
         CommandRun run, NodeConnection node, string rootKeyPath, string name, OperatorRole role, string? publicKeyPath, CancellationToken cancellationToken)
     {
-        var reply = await node.Operator.GetAuthorityAsync(new GetAuthorityRequest(), node.Within(cancellationToken));
-        var roster = OperatorOrders.RosterOf(reply);
+        var claimed = await node.GetAuthorityAsync(cancellationToken);
+        var roster = claimed.ProveRoster();
         var made = default(string);
         using var file = new OrderedFile(run.Terminal);
         Id128 key;
@@ -31,15 +30,16 @@ internal static class OperatorChange
             file.IsAt(made);
             key = OperatorRoster.KeyOf(own.PublicKey);
         }
-        if (key == OperatorRoster.KeyOf(reply.OperatorKey.Span))
+        if (key == claimed.Root)
             throw new Failure(ExitCode.Refused, $"{publicKeyPath} is the root key itself. Have the operator make a key with 'crux operator key {name}'.");
         var after = roster.With(new(name, key, role), out var problem) ?? throw new Failure(ExitCode.Refused, problem!);
-        var (sequence, upheld) = await GiveAsync(node, rootKeyPath, reply, after, cancellationToken, file);
+        var (sequence, upheld) = await GiveAsync(node, rootKeyPath, claimed, after, cancellationToken, file);
         run.Answer(
             () => new OperatorChangeJson(sequence, name, role.ToString().ToLowerInvariant(), made, upheld),
             terminal =>
             {
                 terminal.Out.WriteLine($"Operator '{name}' has the role '{role.ToString().ToLowerInvariant()}': order {sequence}, {node.Spread}.");
+                terminal.Out.WriteLine($"Operators now: {after}.");
                 if (made is not null)
                     Paragraph.Write(terminal.Out, terminal, new Cell(" "), $"{made} is the key: hand it over by a safe way, and keep no copy.");
             });
@@ -49,27 +49,31 @@ internal static class OperatorChange
 
     public static async Task<int> RemoveAsync(CommandRun run, NodeConnection node, string rootKeyPath, string name, CancellationToken cancellationToken)
     {
-        var reply = await node.Operator.GetAuthorityAsync(new GetAuthorityRequest(), node.Within(cancellationToken));
-        var roster = OperatorOrders.RosterOf(reply);
+        var claimed = await node.GetAuthorityAsync(cancellationToken);
+        var roster = claimed.ProveRoster();
         if (roster.Operators.All(it => it.Name != name))
             throw new Failure(ExitCode.Refused, $"There is no operator '{name}'. See 'crux operator list'.");
-        var (sequence, upheld) = await GiveAsync(node, rootKeyPath, reply, roster.Without(name), cancellationToken);
+        var after = roster.Without(name);
+        var (sequence, upheld) = await GiveAsync(node, rootKeyPath, claimed, after, cancellationToken);
         run.Answer(
             () => new OperatorChangeJson(sequence, name, null, null, upheld),
-            terminal => terminal.Out.WriteLine($"Operator '{name}' may give no more orders: order {sequence}, {node.Spread}."));
+            terminal =>
+            {
+                terminal.Out.WriteLine($"Operator '{name}' may give no more orders: order {sequence}, {node.Spread}.");
+                terminal.Out.WriteLine($"Operators now: {after}.");
+            });
         run.Warn($"What {name} had ordered still stands: see 'crux audit'. Take back what should not, with 'crux trust' and 'crux node'.");
         return ExitCode.Ok;
     }
 
     // First what is to stand, then whose word counts: in between nobody lacks either.
     private static async Task<(ulong Sequence, int Upheld)> GiveAsync(
-        NodeConnection node, string rootKeyPath, GetAuthorityReply reply, OperatorRoster after, CancellationToken cancellationToken, OrderedFile? file = null)
+        NodeConnection node, string rootKeyPath, ClaimedAuthority claimed, OperatorRoster after, CancellationToken cancellationToken, OrderedFile? file = null)
     {
-        var orphans = reply.OrdersOfOthers.Select(raw => OperatorOrder.TryRead(raw.Span, out var order) ? order : null).OfType<OperatorOrder>()
-            .Where(order => after.RoleOf(order) < OperatorRoster.RoleFor(order)).ToList();
+        var orphans = claimed.Standing.Where(order => after.RoleOf(order) < OperatorRoster.RoleFor(order)).ToList();
         foreach (var some in orphans.Chunk(UpheldOrders.MaxOrders))
             await OperatorOrders.GiveAsync(node, rootKeyPath, OrderKind.Uphold, UpheldOrders.Write(some), cancellationToken);
-        var order = await OperatorOrders.GiveAsync(node, rootKeyPath, OrderKind.Operators, after.ToPayload(), cancellationToken, file, reply.Roster);
+        var order = await OperatorOrders.GiveAsync(node, rootKeyPath, OrderKind.Operators, after.ToPayload(), cancellationToken, file, claimed.Reply.Roster);
         return (order.Sequence, orphans.Count);
     }
 

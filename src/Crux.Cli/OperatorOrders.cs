@@ -12,11 +12,15 @@ namespace Crux.Cli;
 internal static class OperatorOrders
 {
     /// <summary>For every command that gives an order.</summary>
-    public static void NeedKey(Command command, GlobalOptions options) => command.Validators.Add(result =>
+    public static void NeedKey(Command command, GlobalOptions options)
     {
-        if (!options.NamesOperatorKey(result))
-            result.AddError($"This takes an operator's key: name it with --operator-key FILE or {GlobalOptions.OperatorKeyVariable}, NAME.operator of 'crux secret new' or of 'crux operator key'");
-    });
+        command.Add(options.Believe);
+        command.Validators.Add(result =>
+        {
+            if (!options.NamesOperatorKey(result))
+                result.AddError($"This takes an operator's key: name it with --operator-key FILE or {GlobalOptions.OperatorKeyVariable}, NAME.operator of 'crux secret new' or of 'crux operator key'");
+        });
+    }
 
     /// <summary>Signs an order for the flock of the local node and gives it.</summary>
     /// <param name="node">Who is given the order.</param>
@@ -46,8 +50,7 @@ internal static class OperatorOrders
             file?.OrderIsRefused();
             throw;
         }
-        RefuseUnwritten(reply.Unwritten);
-        (node.Taken, node.Unheard) = (order.Sequence, reply.Unheard);
+        NoteTaken(node, order, reply.Unwritten, reply.Unheard);
         return order;
     }
 
@@ -73,28 +76,43 @@ internal static class OperatorOrders
     public static bool IsRefusal(StatusCode code) => code is StatusCode.FailedPrecondition or StatusCode.InvalidArgument or StatusCode.PermissionDenied
         or StatusCode.ResourceExhausted or StatusCode.Unimplemented;
 
-    /// <summary>An order that only memory holds is no success.</summary>
+    /// <summary>The node has taken an order. One that only its memory holds is no success.</summary>
     /// <exception cref="Failure">What is in the way of the disk was said.</exception>
-    public static void RefuseUnwritten(string why)
+    public static void NoteTaken(NodeConnection node, OperatorOrder order, string unwritten, string unheard)
     {
-        if (why.Length > 0)
-            throw new Failure(ExitCode.Refused, $"The order is taken, and others are told, but this node would not know it after a restart: {why} It goes on trying; 'crux doctor' tells when it can't.");
+        node.Scrutiny!.Remember(order);
+        if (unwritten.Length > 0)
+            throw new Failure(ExitCode.Refused, $"The order is taken, and others are told, but this node would not know it after a restart: {unwritten} It goes on trying; 'crux doctor' tells when it can't.");
+        (node.Taken, node.Unheard) = (order.Sequence, unheard);
     }
 
     /// <summary>Signs an order for the flock of the local node, and leaves it to the caller to give it.</summary>
-    /// <exception cref="Failure">The key can't be used or is not this flock's; the message says what to do.</exception>
+    /// <remarks><paramref name="rulesBefore"/> is as in <see cref="OrderScrutiny.Check"/>.</remarks>
+    /// <exception cref="Failure">The key can't be used or is not this flock's, or the node is doubted; the message says what to do.</exception>
     public static async Task<OperatorOrder> SignAsync(
-        NodeConnection node, string keyPath, OrderKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellationToken)
+        NodeConnection node, string keyPath, OrderKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellationToken, OperatorOrder? rulesBefore = null)
     {
         using var key = Read(keyPath);
-        var reply = await node.Operator.GetAuthorityAsync(new GetAuthorityRequest(), node.Within(cancellationToken));
-        if (reply.OperatorKey.IsEmpty)
-            throw new Failure(ExitCode.Refused, "This node's flock file names no operator, so it takes no orders. Copy the flock file that 'crux secret new' made.");
+        var scrutiny = await node.GetScrutinyAsync(keyPath, cancellationToken);
+        var reply = scrutiny.Claimed.Reply.Clone();
+        reply.HighestSequence = Math.Max(reply.HighestSequence, node.Taken ?? 0);
         // Said in the order: by the time a newcomer hears of it, its signer may have another role, or none.
         var isFirm = CheckRole(reply, key, keyPath, kind) == OperatorRole.Trust && kind is OrderKind.Approve or OrderKind.Deny;
         if (isFirm && payload.Length == OperatorOrder.MaxPayloadBytes)
             throw new Failure(ExitCode.Usage, $"One such order names at most {OrderNodes.MaxNodes - 1} nodes: give it in several.");
-        return key.Sign(kind, reply, isFirm ? OrderNodes.Firmly(payload.Span) : payload.Span);
+        var order = key.Sign(kind, reply, isFirm ? OrderNodes.Firmly(payload.Span) : payload.Span);
+        scrutiny.Check(order, rulesBefore);
+        return order;
+    }
+
+    /// <summary>The root key for a new flock file.</summary>
+    /// <exception cref="Failure">The key may not replace the secret, or the node is doubted; the message says what to do.</exception>
+    public static async Task<ReadOnlyMemory<byte>> ProveRootAsync(NodeConnection node, string keyPath, CancellationToken cancellationToken)
+    {
+        using var key = Read(keyPath);
+        var scrutiny = await node.GetScrutinyAsync(keyPath, cancellationToken);
+        CheckRole(scrutiny.Claimed.Reply, key, keyPath, OrderKind.ReplaceSecret);
+        return scrutiny.ProveRoot();
     }
 
     /// <summary>The operators beside the root key, as a node told them.</summary>
@@ -106,8 +124,11 @@ internal static class OperatorOrders
     /// <summary>Tells two operators' keys apart: eight hexadecimal digits.</summary>
     public static string Fingerprint(ReadOnlySpan<byte> publicKey) => Convert.ToHexStringLower(SHA256.HashData(publicKey).AsSpan(0, 4));
 
+    // By the node's word, for the sake of a clear message: every member judges for itself.
     private static OperatorRole CheckRole(GetAuthorityReply reply, OperatorKey key, string keyPath, OrderKind kind)
     {
+        if (reply.OperatorKey.IsEmpty)
+            throw new Failure(ExitCode.Refused, "This node's flock file names no operator, so it takes no orders. Copy the flock file that 'crux secret new' made.");
         if (reply.OperatorKey.Span.SequenceEqual(key.PublicKey))
             return OperatorRole.Root;
         var needed = OperatorRoster.RoleFor(kind);

@@ -1,26 +1,22 @@
 using System.Security.Cryptography;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Keys;
-using Crux.Protos;
 
 namespace Crux.Cli;
 
 /// <summary>Who signed which order, and whether that one might: checked here, and not taken from the node.</summary>
-internal sealed class OrderSignatures : IDisposable
+internal sealed class OrderSignatures(ReadOnlyMemory<byte> rootKey) : IDisposable
 {
     private readonly P256NodeSigner _signer = new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
-    private readonly ReadOnlyMemory<byte> _rootKey;
-    private readonly List<OperatorRoster> _rosters;
+    private readonly List<OperatorRoster> _rosters = [];
     private readonly HashSet<Id128> _upheld = [];
-
-    public OrderSignatures(GetAuthorityReply authority) => (_rootKey, _rosters) = (authority.OperatorKey.Memory, [OperatorOrders.RosterOf(authority)]);
 
     /// <summary>Takes from a record who was an operator when, as the root key signed it.</summary>
     public void Learn(IEnumerable<OperatorOrder> orders)
     {
         foreach (var order in orders)
         {
-            if (order.Kind is not (OrderKind.Operators or OrderKind.Uphold) || !order.IsSignedBy(_rootKey.Span, _signer))
+            if (order.Kind is not (OrderKind.Operators or OrderKind.Uphold) || !order.IsSignedBy(rootKey.Span, _signer))
                 continue;
             if (order.Kind == OrderKind.Operators && OperatorRoster.TryRead(order.Payload.Span, out var roster))
                 _rosters.Add(roster);
@@ -34,8 +30,8 @@ internal sealed class OrderSignatures : IDisposable
         : EntryOf(order, OperatorRole.None)?.Name ?? $"key {OperatorRoster.KeyOf(order.SignerKey.Span).ToString()[..8]}";
 
     /// <summary>Whether the signature holds, and its holder might give the order at some time, or was upheld.</summary>
-    public bool IsRight(OperatorOrder order) => order.IsSignedUnder(_rootKey.Span, _signer)
-        && (order.SignerKey.IsEmpty || _upheld.Contains(order.Digest) || EntryOf(order, OperatorRoster.RoleFor(order)) is not null);
+    public bool IsRight(OperatorOrder order) => order.IsSignedUnder(rootKey.Span, _signer)
+        && (order.SignerKey.IsEmpty || (UpheldOrders.MayName(order) && _upheld.Contains(order.Digest)) || EntryOf(order, OperatorRoster.RoleFor(order)) is not null);
 
     public void Dispose() => _signer.Dispose();
 

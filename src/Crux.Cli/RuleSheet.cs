@@ -44,11 +44,10 @@ internal sealed class RuleSheet
     public async Task<(OperatorOrder Order, RuleSet After)> ChangeAsync(NodeConnection node, string keyPath, IReadOnlyList<RuleChange> changes, CancellationToken cancellationToken)
     {
         var after = Set.With(changes, out var problem) ?? throw new Failure(ExitCode.Refused, problem!);
-        var order = await OperatorOrders.SignAsync(node, keyPath, OrderKind.Rules, RuleOrder.Write(Set, after, changes), cancellationToken);
+        var order = await OperatorOrders.SignAsync(node, keyPath, OrderKind.Rules, RuleOrder.Write(Set, after, changes), cancellationToken, Source?.Order);
         var request = new PlaceRulesRequest { Order = ByteString.CopyFrom(order.Raw.Span), Rules = ByteString.CopyFrom(after.Bytes.Span) };
         var reply = await OperatorOrders.SendAsync(order, node.Rules.PlaceRulesAsync(request, node.Within(cancellationToken)), cancellationToken);
-        OperatorOrders.RefuseUnwritten(reply.Unwritten);
-        (node.Taken, node.Unheard) = (order.Sequence, reply.Unheard);
+        OperatorOrders.NoteTaken(node, order, reply.Unwritten, reply.Unheard);
         return (order, after);
     }
 

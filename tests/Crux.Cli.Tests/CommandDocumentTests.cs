@@ -28,9 +28,10 @@ public sealed partial class CommandDocumentTests
     public void Every_command_has_a_place_in_the_guide_that_names_all_its_options()
     {
         var sections = Sections();
+        var shared = Read(Guide).Split("\n## ").Single(section => section.StartsWith("Options of every command", StringComparison.Ordinal));
         var missing = Leaves.Keys.Where(path => !sections.ContainsKey(path)).Select(path => $"crux {path}: no section")
             .Concat(Leaves.Where(leaf => sections.ContainsKey(leaf.Key)).SelectMany(leaf => OptionsOf(leaf.Value)
-                .Where(option => !Named.Matches(sections[leaf.Key]).Any(match => match.Value == option))
+                .Where(option => !Named.Matches(sections[leaf.Key] + shared).Any(match => match.Value == option))
                 .Select(option => $"crux {leaf.Key}: {option}")));
         Assert.Equal([], missing);
     }

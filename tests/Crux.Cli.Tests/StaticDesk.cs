@@ -21,6 +21,8 @@ internal sealed class StaticDesk : IOrderDesk, IDisposable
         Contacts = [NetAddress.V4(0x0a090002, 4000)],
     };
 
+    private OperatorOrder? _rosterOrder;
+
     /// <summary>Of a voter of the flock's lineage whose last lease has 2.4 s left.</summary>
     public static FlockStanding Elected(params NodeId[] voters) => FlockStanding.None with
     {
@@ -50,7 +52,20 @@ internal sealed class StaticDesk : IOrderDesk, IDisposable
     public List<OperatorOrder> Orders { get; } = [];
 
     /// <summary>Who may give orders beside the key.</summary>
-    public OperatorRoster Roster { get; set; } = OperatorRoster.Empty;
+    public OperatorRoster Roster
+    {
+        get => _rosterOrder is not null && OperatorRoster.TryRead(_rosterOrder.Payload.Span, out var roster) ? roster : OperatorRoster.Empty;
+        set => _rosterOrder = OperatorOrder.Sign(OrderKind.Operators, Flock, 1, 1, value.ToPayload(), Key.Signer);
+    }
+
+    /// <summary>Whom orders are for.</summary>
+    public FlockAuthority Flock => new("main", "prod", Standing.Sealing.Uuid, 7, Key.PublicKey);
+
+    /// <summary>What a thief makes of the answer about the authority.</summary>
+    public Func<FlockAuthority, FlockAuthority> Lie { get; set; } = truth => truth;
+
+    /// <summary>The orders that were handed in, taken or not.</summary>
+    public int Received { get; private set; }
 
     /// <summary>What happens when an order is taken.</summary>
     public Action? OnOrder { get; set; }
@@ -62,7 +77,7 @@ internal sealed class StaticDesk : IOrderDesk, IDisposable
 
     public Task<FlockAuthority> GetAuthorityAsync(CancellationToken cancellationToken)
     {
-        var authority = new FlockAuthority("main", "prod", Standing.Sealing.Uuid, 7, Key.PublicKey) { Roster = Roster, OfOthers = [.. Orders.Where(order => !order.SignerKey.IsEmpty)] };
+        var authority = Lie(Flock with { Roster = Roster, Orders = [.. Orders.Where(order => order.Kind != OrderKind.Operators).Append(_rosterOrder).OfType<OperatorOrder>()] });
         AfterAuthority?.Invoke();
         return Task.FromResult(authority);
     }
@@ -107,12 +122,13 @@ internal sealed class StaticDesk : IOrderDesk, IDisposable
 
     public Task<string?> PlaceAsync(ReadOnlyMemory<byte> order, CancellationToken cancellationToken)
     {
+        Received++;
         if (!OperatorOrder.TryRead(order.Span, out var read) || !read.IsSignedUnder(Key.PublicKey, Key.Signer) || Roster.RoleOf(read) < OperatorRoster.RoleFor(read))
             return Task.FromResult<string?>("not signed");
         if (Problem is null)
         {
-            if (read.Kind == OrderKind.Operators && OperatorRoster.TryRead(read.Payload.Span, out var roster))
-                Roster = roster;
+            if (read.Kind == OrderKind.Operators)
+                _rosterOrder = read;
             Orders.Add(read);
             OnOrder?.Invoke();
         }

@@ -6,7 +6,7 @@ namespace Crux.System.Tests;
 /// <summary>Operators and rules are changed on both sides of a cut cable, by <c>crux</c> alone, over daemons that are processes.</summary>
 public sealed class SplitOrderTests : IAsyncLifetime
 {
-    private const int Done = 0, Warned = 1;
+    private const int Done = 0, Warned = 1, Refused = 5;
     private const string Root = "lab", Alice = "alice";
 
     private LabFlock _flock = null!;
@@ -51,7 +51,10 @@ public sealed class SplitOrderTests : IAsyncLifetime
         Assert.Contains("former-operator", await ListAsync(Apart, "findings", "code", "doctor"));
         Assert.DoesNotContain("former-operator", await ListAsync(Member, "findings", "code", "doctor"));
 
-        await OrderAsync(Apart, Root, Done, "trust", "drop", Assert.Single(await ListAsync(Apart, "rules", "id", "trust", "rules")));
+        // To crux they look like forged ones.
+        string[] drop = ["trust", "drop", Assert.Single(await ListAsync(Apart, "rules", "id", "trust", "rules"))];
+        var refusal = JsonElement.Parse(await OrderAsync(Apart, Root, Refused, [.. drop, "--json"])).GetProperty("error").GetProperty("message").GetString()!;
+        await OrderAsync(Apart, Root, Done, [.. drop, .. refusal.Split(' ')[^2..]]);
         await OrderAsync(Apart, Root, Done, "trust", "deny", "thief", "galumph2");
         Assert.DoesNotContain("former-operator", await ListAsync(Apart, "findings", "code", "doctor"));
         foreach (var node in _flock.Nodes)
@@ -72,10 +75,11 @@ public sealed class SplitOrderTests : IAsyncLifetime
             LabFlock.Patience, async () => await Apart.StatusAsync() is { MembersAlive: 1, LeaderFenced: false } ? null : Apart.Process.Story, Stopping);
     }
 
-    private async Task OrderAsync(FulcrumHost node, string signer, int exitCode, params string[] words)
+    private async Task<string> OrderAsync(FulcrumHost node, string signer, int exitCode, params string[] words)
     {
         var crux = node.Crux([.. words, "--operator-key", _flock.Lab.Directory.In($"{signer}.operator")]);
         Assert.True(await crux.WaitForExitAsync(LabFlock.Patience, Stopping) == exitCode, crux.Story);
+        return crux.Out;
     }
 
     private static Task<TimeSpan> UntilAsync(FulcrumHost node, string expected) => Eventually.HoldsAsync(

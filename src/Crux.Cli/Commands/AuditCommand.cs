@@ -19,15 +19,18 @@ internal static class AuditCommand
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync((node, stop) => ShowAsync(run, node, stop), token);
+            return run.AskAsync((node, stop) => ShowAsync(run, node, parsed.GetValue(options.OperatorKey), stop), token);
         });
         return command;
     }
 
-    private static async Task<int> ShowAsync(CommandRun run, NodeConnection node, CancellationToken cancellationToken)
+    private static async Task<int> ShowAsync(CommandRun run, NodeConnection node, string? keyPath, CancellationToken cancellationToken)
     {
         var reply = await node.Rules.GetAuditAsync(new GetAuditRequest(), node.Within(cancellationToken));
-        using var signatures = new OrderSignatures(await node.Operator.GetAuthorityAsync(new GetAuthorityRequest(), node.Within(cancellationToken)));
+        var claimed = await node.GetAuthorityAsync(cancellationToken);
+        var isDisputed = keyPath is not null && (await node.GetScrutinyAsync(keyPath, cancellationToken)).IsRootDisputed;
+        using var signatures = new OrderSignatures(isDisputed ? default : claimed.Reply.OperatorKey.Memory);
+        signatures.Learn(claimed.Standing);
         var read = reply.Entries.Select(entry => (entry.TakenUnixMs, Order: OperatorOrder.TryRead(entry.Order.Span, out var order) ? order : null)).ToList();
         signatures.Learn(read.Select(it => it.Order).OfType<OperatorOrder>());
         var names = read.Exists(it => it.Order is { } order && NamesNodes(order)) ? await NodeNames.KnownAsync(node, cancellationToken) : [];
@@ -48,6 +51,8 @@ internal static class AuditCommand
                 table.Write(terminal);
             });
         run.Warn(reply.Problem);
+        if (isDisputed)
+            run.Warn($"The node names the root key {claimed.Root}, and {keyPath} has met another: nothing counts as signed. Compare 'crux operator list' on other members.");
         return orders.TrueForAll(order => order.Verified) ? ExitCode.Ok : ExitCode.No;
     }
 

@@ -65,7 +65,7 @@ internal static class NodeCommand
         var order = await OperatorOrders.GiveAsync(node, keyPath, kind, OrderNodes.Write(ids), cancellationToken);
         run.Answer(
             () => new OrderJson(name, order.Sequence, [.. ids.Select(id => id.ToString())]),
-            terminal => terminal.Out.WriteLine($"Order {order.Sequence}, {name} {string.Join(", ", nodes)}, is given; {node.Spread}."));
+            terminal => terminal.Out.WriteLine($"Order {order.Sequence}, {name} {NodeNames.WithIds(nodes, ids)}, is given; {node.Spread}."));
         if (kind == OrderKind.Deny)
             run.Warn(KnownNodes.Forget(keyPath, ids));
         if (kind == OrderKind.Deny && keys.Generation == 0)

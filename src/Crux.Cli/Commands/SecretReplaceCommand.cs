@@ -38,8 +38,7 @@ internal static class SecretReplaceCommand
             throw new Failure(ExitCode.No, $"Nothing was done: {away} {(away == 1 ? "member is" : "members are")} unreachable, and would stay outside until given the new file and restarted. "
                 + "See 'crux members'; wait until all are back, or run it again with --yes.");
         }
-        var authority = await node.Operator.GetAuthorityAsync(new GetAuthorityRequest(), node.Within(cancellationToken));
-        var flock = FlockFile.Create(authority.OperatorKey.Span);
+        var flock = FlockFile.Create((await OperatorOrders.ProveRootAsync(node, keyPath, cancellationToken)).Span);
         // Offered first, and written before it is ordered: a secret that only the flock knows would lock new machines out.
         var offer = await node.Operator.OfferSecretAsync(new OfferSecretRequest { Secret = ByteString.CopyFrom(flock.Secret.Span) }, node.Within(cancellationToken));
         Write(flock, path);

@@ -46,7 +46,7 @@ internal static class TrustRevokeCommand
         var order = await OperatorOrders.GiveAsync(node, keyPath, OrderKind.Revoke, OrderNodes.Write(ids), cancellationToken);
         run.Answer(
             () => new OrderJson("revoke", order.Sequence, [.. ids.Select(id => id.ToString())]),
-            terminal => terminal.Out.WriteLine($"Order {order.Sequence}, revoke {string.Join(", ", nodes)}: their connections end wherever it is heard, and for good; {node.Spread}."));
+            terminal => terminal.Out.WriteLine($"Order {order.Sequence}, revoke {NodeNames.WithIds(nodes, ids)}: their connections end wherever it is heard, and for good; {node.Spread}."));
         run.Warn(KnownNodes.Forget(keyPath, ids));
         run.Warn(keys.Generation == 0
             ? "This flock has no keys of its own yet: until it has, who holds the flock file reads it and speaks in it. They come with the leader that voters elect; see 'crux key show', and take the machine off the network till then."

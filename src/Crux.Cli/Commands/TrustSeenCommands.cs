@@ -52,6 +52,7 @@ internal static class TrustSeenCommands
             Examples = [("crux trust learn", "look first; on each node that serves"), ("crux trust learn --accept --operator-key prod.operator", "and make them")],
         };
         command.Add(accept);
+        command.Add(options.Believe);
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);

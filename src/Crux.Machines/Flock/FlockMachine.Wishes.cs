@@ -85,7 +85,7 @@ public sealed partial class FlockMachine
     public FlockAuthority Authority => new(_state.Bloc, _state.Flock, _state.Uuid, _orders.HighestSequence, _state.OperatorKey)
     {
         Roster = _orders.Roster,
-        OfOthers = [.. _orders.Orders.Where(order => !order.SignerKey.IsEmpty)],
+        Orders = RememberedOrders,
     };
 
     /// <summary>Takes an operator's order, does it, and tells everybody. One that was taken before is taken again, and nothing happens.</summary>

@@ -203,7 +203,7 @@ internal sealed partial class OperatorService(
             HighestSequence = authority.HighestSequence,
             OperatorKey = ByteString.CopyFrom(authority.OperatorKey.Span),
             Roster = ByteString.CopyFrom(authority.Roster.ToPayload()),
-            OrdersOfOthers = { authority.OfOthers.Select(order => ByteString.CopyFrom(order.Raw.Span)) },
+            Orders = { authority.Orders.Select(order => ByteString.CopyFrom(order.Raw.Span)) },
             RosterSequence = standing.RosterSequence,
             // A set may have come from another node before its order, or have outlived it in a power cut.
             RulesSequence = Math.Max(standing.RulesSequence, rules.Current.Source?.Order.Sequence ?? 0),

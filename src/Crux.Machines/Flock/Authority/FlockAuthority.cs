@@ -11,6 +11,6 @@ public sealed record FlockAuthority(string Bloc, string Flock, Id128 Lineage, ul
     /// <summary>Who may give orders beside the root key.</summary>
     public OperatorRoster Roster { get; init; } = OperatorRoster.Empty;
 
-    /// <summary>The orders of further operators that are remembered: what has to be upheld where one of them is one no more.</summary>
-    public IReadOnlyList<OperatorOrder> OfOthers { get; init; } = [];
+    /// <summary>The orders that are remembered, oldest first.</summary>
+    public IReadOnlyList<OperatorOrder> Orders { get; init; } = [];
 }
