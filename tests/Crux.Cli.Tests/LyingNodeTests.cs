@@ -77,6 +77,14 @@ public sealed class LyingNodeTests : IAsyncLifetime
         await RefusesAsync(Alice, $"{Allow} --believe {doubt}", "no present operator");
     }
 
+    [Fact]
+    public async Task Rules_that_were_upheld_raise_no_doubt()
+    {
+        await GiveAsync(Alice, "trust deny thief galumph2");
+        await GiveAsync(Root, "operator remove alice");
+        await GiveAsync(Root, Allow);
+    }
+
     [Theory, InlineData(false), InlineData(true)]
     public async Task Rules_that_were_seen_are_not_wiped_out_by_hiding_them(bool isCutOff)
     {
@@ -181,6 +189,10 @@ public sealed class LyingNodeTests : IAsyncLifetime
     {
         Directory.CreateDirectory($"{Alice}.flocks");
         Assert.Contains("is not found out", (await GiveAsync(Alice, Allow)).Out, StringComparison.Ordinal);
+
+        var link = File.CreateSymbolicLink(_folder.At("link.operator"), Alice).FullName;
+        await GiveAsync(link, "node approve node2");
+        Assert.True(File.Exists($"{link}.flocks"));
     }
 
     public async ValueTask DisposeAsync()
