@@ -194,7 +194,7 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
         var bootSecret = new byte[FlockSelf.BootSecretBytes];
         new SeededRandom(bootSeed).Fill(bootSecret);
         var self = new FlockSelf { Name = Name, Address = Address, PublicKey = _signer.PublicKey, BootSecret = bootSecret, Rack = Rack };
-        Machine = new FlockMachine(self, Credentials, rules, _signer, ciphers, Mix.One(bootSeed), ClockAt(at), Disk.Read())
+        Machine = new FlockMachine(self, Credentials, options.RulesAt(Address, rules), _signer, ciphers, Mix.One(bootSeed), ClockAt(at), Disk.Read())
         {
             IsWatched = options.WatchesViews,
             Witness = this,

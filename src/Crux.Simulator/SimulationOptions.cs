@@ -26,8 +26,8 @@ public sealed record SimulationOptions
     public uint Addresses { get; init; }
 
     /// <summary>
-    /// Nodes of IPv6 are anywhere in the /64 of <see cref="Range"/>, as SLAAC places them, and so many of the first are everybody's contacts: there is
-    /// no range to probe. 0: they are in the range.
+    /// Nodes of IPv6 are anywhere in the /64 of <see cref="Range"/>, as SLAAC places them, and so many of the first are everybody's contacts: the
+    /// range that each guesses is empty. 0: they are in the range.
     /// </summary>
     public int ScatteredContacts { get; init; }
 
@@ -73,6 +73,9 @@ public sealed record SimulationOptions
 
     /// <summary>Single addresses that nodes are told to probe.</summary>
     internal ImmutableArray<NetAddress> Contacts => [.. Enumerable.Range(0, ScatteredContacts).Select(number => ScatteredAt((ulong)number))];
+
+    /// <summary>The rules of the node at an address: a scattered one probes the 1,024 addresses around it in vain, as a daemon does.</summary>
+    internal FlockOptions RulesAt(NetAddress address, FlockOptions shared) => ScatteredContacts > 0 ? shared with { Ranges = [AddressRange.Of(address, bits: 10)] } : shared;
 
     /// <summary>The address of a scattered node, by number.</summary>
     internal NetAddress ScatteredAt(ulong number) => Range.First with { Low = Mix.Three(Seed, ScatterSalt, number), Port = FlockSimulation.Port };

@@ -12,7 +12,7 @@ public sealed record FlockOptions
     public const int MaxContacts = 1_024;
 
     /// <summary>
-    /// Single addresses where other nodes may be: of IPv6, or beyond the ranges. One of them that answers is enough. A port of 0 is
+    /// Single addresses where other nodes may be, asked at once and whatever the ranges are. One of them that answers is enough. A port of 0 is
     /// the one probed in the ranges.
     /// </summary>
     public ImmutableArray<NetAddress> Contacts { get; init; } = [];

@@ -22,7 +22,7 @@ internal sealed class AddressSweep
     public AddressSweep(IEnumerable<AddressRange> ranges, IEnumerable<NetAddress> contacts, ushort port, ulong seed)
     {
         _ranges = [.. ranges];
-        _contacts = [.. contacts];
+        _contacts = [.. contacts.Where(contact => contact.Port != port || !Array.Exists(_ranges, range => range.Contains(contact)))];
         Count = (ulong)_contacts.Length;
         _port = port;
         foreach (var range in _ranges)

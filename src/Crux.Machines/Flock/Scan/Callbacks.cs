@@ -20,6 +20,9 @@ internal sealed class Callbacks(FlockState state)
 
     public Instant Due => _pending.Count == 0 ? Instant.Never : _next;
 
+    /// <summary>Is told of an address that answered, and came into the view by none of the tries.</summary>
+    public Action<NetAddress>? GaveUp { get; set; }
+
     public void Add(NetAddress address)
     {
         if (_pending.Count == MaxPending || state.View.IsLive(address) || IsPending(address))
@@ -29,7 +32,7 @@ internal sealed class Callbacks(FlockState state)
         _pending.Add((address, MaxTries));
     }
 
-    private bool IsPending(NetAddress address) => _pending.Exists(entry => entry.Address == address);
+    public bool IsPending(NetAddress address) => _pending.Exists(entry => entry.Address == address);
 
     /// <summary>Says hello again to those whose turn it is.</summary>
     public void Tick(Introductions introductions)
@@ -41,7 +44,10 @@ internal sealed class Callbacks(FlockState state)
         {
             var (address, left) = _pending[i];
             _pending[i] = (address, left - 1);
-            if (left == 0 || state.View.IsLive(address))
+            var isMet = state.View.IsLive(address);
+            if (left == 0 && !isMet)
+                GaveUp?.Invoke(address);
+            if (left == 0 || isMet)
                 _pending.RemoveAt(i);
             else
                 introductions.Hello(address, Reach.Proven);

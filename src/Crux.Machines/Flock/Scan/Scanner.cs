@@ -49,6 +49,7 @@ internal sealed class Scanner
     private readonly FlockState _state;
     private readonly Introductions _introductions;
     private readonly Callbacks _callbacks;
+    private readonly ContactCalls? _contacts;
     private readonly AddressSweep _sweep;
     private readonly TokenBucket _fast;
     private readonly TokenBucket _slow;
@@ -72,12 +73,14 @@ internal sealed class Scanner
     {
         (_state, _introductions, _callbacks) = (state, introductions, callbacks);
         var port = state.Options.ProbePort == 0 ? state.Self.Address.Port : state.Options.ProbePort;
-        _sweep = new AddressSweep(state.Options.Ranges, state.Options.Contacts.Select(contact => contact.Port == 0 ? contact.WithPort(port) : contact), port, state.Random.NextUInt64());
+        var contacts = state.Options.Contacts.Select(contact => contact.Port == 0 ? contact.WithPort(port) : contact);
+        _sweep = new AddressSweep(state.Options.Ranges, contacts, port, state.Random.NextUInt64());
         _fast = new TokenBucket(state.Options.ScanBurst, state.Options.ScanRate);
         _slow = new TokenBucket(1, state.Options.SlowScanRate);
         _foundAt = _announcedAt = state.Now;
         _stepDue = state.Now;
         _healDue = state.Now + state.Random.Next(HealPeriod);
+        _contacts = state.Options.Contacts.IsEmpty ? null : new ContactCalls(state, contacts, callbacks);
     }
 
     /// <summary>How often the group has covered the ranges, as far as this node can tell: what could have been answered by now.</summary>
@@ -88,6 +91,7 @@ internal sealed class Scanner
         get
         {
             var due = Instant.Min(_sampleDue, Instant.Min(HasLost ? _healDue : Instant.Never, _callbacks.Due));
+            due = Instant.Min(due, _contacts?.Due ?? Instant.Never);
             return _sweep.Count == 0 ? due : Instant.Min(due, HasBackedOff ? _slow.NextAt(_state.Now) : Instant.Max(_stepDue, _fast.NextAt(_state.Now)));
         }
     }
@@ -114,6 +118,7 @@ internal sealed class Scanner
                 Heal();
         }
         _callbacks.Tick(_introductions);
+        _contacts?.Tick(_introductions);
         if (_sweep.Count == 0)
             return;
         Account();

@@ -11,7 +11,7 @@ public sealed class WelcomeStories
     [Fact]
     public void Those_who_are_too_many_are_told_of_a_few_others_and_get_on_without_the_one_that_they_found()
     {
-        var flock = new TestFlock(31) { Options = new FlockOptions { Contacts = [TestFlock.AddressOf(1)] } };
+        var flock = new TestFlock(31) { Options = new FlockOptions { Ranges = [ContactStories.Deserted], Contacts = [TestFlock.AddressOf(1)] } };
         var members = flock.Start(Enumerable.Range(1, Members));
         var found = members[0];
         Assert.True(flock.RunUntil(flock.IsAtOne, TimeSpan.FromSeconds(10)), DiscoveryStories.Describe(flock));
@@ -29,7 +29,8 @@ public sealed class WelcomeStories
         Assert.True(flock.RunUntil(() => newcomers.All(firstKnown.ContainsKey), TimeSpan.FromSeconds(1)));
 
         var redirected = newcomers.Where(node => firstKnown[node] == 2 + Introductions.RedirectMembers).ToList();
-        Assert.InRange(redirected.Count, TooMany - 2, TooMany);
+        // Whose sweep happens to begin at the contact is welcomed twice.
+        Assert.InRange(redirected.Count, TooMany - 2, TooMany + 2);
 
         flock.Filter = (from, to, _) => from != found && to != found.Address;
         Assert.True(flock.RunUntil(() => redirected.TrueForAll(node => members.All(member => node.Machine.Holds(member.Address))), TimeSpan.FromSeconds(2)));
