@@ -63,7 +63,7 @@ internal static class FlockAbsorbCommand
             keys.NeedsApproval, [.. keys.ShutOut.Select(other => Words.Hex(other.NodeId))]);
         run.Answer(() => answer, screen => Write(answer, screen));
         if (!isNear)
-            run.Warn("That flock was not met of late. Until it is, these nodes belong to no sealed flock, and would take in unsealed newcomers. See 'crux doctor ADDRESS' with an address of it.");
+            run.Warn("That flock was not met of late. Until it is, these nodes take in no newcomer, and nobody can be revoked. See 'crux doctor ADDRESS' with an address of it; 'crux flock seal' takes the order back.");
         if (isMeant)
             return ExitCode.Ok;
         run.Warn("Nothing was done. Run it again with --yes.");

@@ -98,6 +98,12 @@ internal sealed class Births
         _pending.Order is { } order && SealTerms.TryRead(order.Payload.Span, out var terms) ? terms.Missing(_state.View.ReachableCount, _state.IsSettled) ?? "the leader has not written the birth record yet" : "",
         _record is null && _absorb is not null ? TargetOf(_absorb) : 0);
 
+    /// <summary>
+    /// Two nodes join only where this is the same: the seal tag, or, between a release and the next record, the complement of the former one, which is nobody's seal tag.
+    /// An unsealed newcomer could take none of the orders that hold here (ADR 0078).
+    /// </summary>
+    public ulong KinTag => _record is null && _absorb is not null ? ~FlockState.TagOf(_absorb.Lineage) : _state.SealTag;
+
     public void Tick()
     {
         if (_interrupted is { } absorb)
@@ -242,7 +248,7 @@ internal sealed class Births
             return true;
         if (!BirthRecord.TryRead(raw, out var record))
             return false;
-        if (_absorb is not null && TargetOf(_absorb) != record.Uuid && !IsNewerThanAbsorb(record.Order))
+        if (_absorb is not null && TargetOf(_absorb) != record.Uuid && !TakesBack(record, _absorb))
             return true;
         _state.Counters.Verifications += 2;
         if (!record.IsOf(_state.Bloc, _state.Flock, _state.OperatorKey.Span, _state.Signer))
@@ -286,6 +292,10 @@ internal sealed class Births
     // The operator's last word counts: where the flock that it was to go into is never met, sealing it anew is the way back.
     private bool IsNewerThanAbsorb(OperatorOrder seal) => _absorb is null || seal.Sequence > _absorb.Sequence;
 
+    // Not any newer record: the operator may have sealed a third flock of this name since.
+    private bool TakesBack(BirthRecord record, OperatorOrder absorb) =>
+        IsNewerThanAbsorb(record.Order) && (record.Uuid == absorb.Lineage || _orders.Holds(record.Order));
+
     private string? FindProblemWithSealing(OperatorOrder order)
     {
         if (_state.Uuid != 0)
@@ -295,6 +305,8 @@ internal sealed class Births
 
     private string? FindProblemWithAbsorbing(OperatorOrder order)
     {
+        if (_state.Uuid == 0 && _absorb is not null)
+            return $"This flock is to go into {TargetOf(_absorb)} already. To name another, seal it again first: 'crux flock seal --expect N'.";
         if (_state.Uuid == 0)
             return "This flock is not sealed: it joins any flock of the same bloc and name as soon as they meet, without an order.";
         if (order.Payload.Length != 16 || TargetOf(order) == 0)

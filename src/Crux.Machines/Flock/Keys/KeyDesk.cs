@@ -342,7 +342,8 @@ internal sealed class KeyDesk
         var why = (Admittance)reader.Byte();
         if (why is not (Admittance.Pending or Admittance.Revoked) || !reader.AtEnd)
             return false;
-        if (Ring.Active is not null)
+        // Keys that it made while it was alone, or had in another flock, make no member of it.
+        if (Ring.Active is { } active && _state.MayFollow(active.Id.Lineage))
             return true;
         var was = Refused;
         Refused = why == Admittance.Pending

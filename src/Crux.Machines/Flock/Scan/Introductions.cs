@@ -260,7 +260,7 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
 
     private void WriteSelf(ref WireWriter message)
     {
-        message.UInt64(state.SealTag);
+        message.UInt64(births.KinTag);
         state.Summarise().Write(ref message);
         RecordCodec.WriteInBlock(ref message, state.Me.Record);
         message.UInt16((ushort)state.Blob.Raw.Length);
@@ -271,7 +271,7 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
     {
         summary = default;
         // Sealed otherwise, or a moment before or after this node: the handshake begins again once both hold one birth record.
-        if (reader.UInt64() != state.SealTag)
+        if (reader.UInt64() != births.KinTag)
             return false;
         summary = ViewSummary.Read(ref reader);
         var record = RecordCodec.ReadInBlock(ref reader, BlockId.Of(from));

@@ -101,32 +101,17 @@ public sealed class AbsorptionStories
             SealedFlock.Patience), SealedFlock.Describe(flock));
     }
 
-    /// <summary>It went on as the lineage of those, and forgot whom to trust as it was sealed: everybody waited to be told, and nobody gave keys.</summary>
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void A_released_flock_that_more_unsealed_nodes_have_joined_and_left_gives_keys_once_it_is_sealed_anew(ulong seed)
+    /// <summary>It had the keys that it had made itself, and took no refusal for meant.</summary>
+    [Theory, InlineData(false), InlineData(true)]
+    public void Who_comes_with_keys_of_its_own_is_told_that_it_waits_for_approval(bool isSealed)
     {
-        var flock = new TestFlock(seed);
-        var here = flock.Start(Enumerable.Range(1, 3));
-        var there = flock.Start(Enumerable.Range(30, 9));
-        Array.ForEach(there, node => node.Island = 1);
-        Assert.True(flock.RunUntil(() => flock.IsAtOne(here) && flock.IsAtOne(there) && SealedFlock.HaveKeys(flock, 1), SealedFlock.Patience));
-        SealedFlock.Seal(flock, here);
-        var first = here[0].Machine.Sealing.Uuid;
-        SealedFlock.Place(flock, here[0], OrderKind.Absorb, new byte[15].Append((byte)9).ToArray());
-        flock.Run(TimeSpan.FromSeconds(5));
-        Array.ForEach(there, node => node.Island = 0);
-        Assert.True(flock.RunUntil(() => flock.IsAtOne() && SealedFlock.HaveKeys(flock, 1), SealedFlock.Patience), SealedFlock.Describe(flock));
-        foreach (var node in there)
-        {
-            flock.Stop(node);
-            flock.Run(TimeSpan.FromSeconds(15));
-        }
-        SealedFlock.Seal(flock, here);
-        Assert.NotEqual(first, here[0].Machine.Sealing.Uuid);
-        flock.Start(60);
-        Assert.True(flock.RunUntil(() => flock.IsAtOne() && SealedFlock.HaveKeys(flock, 1), SealedFlock.Patience), SealedFlock.Describe(flock));
+        var (flock, here, there) = Two(1, isSealed);
+        SealedFlock.Approve(flock, here[0], [.. here.Select(node => node.Id)]);
+        flock.Run(TimeSpan.FromSeconds(60));
+        Meet(flock, here, there, isSealed);
+        Assert.True(flock.RunUntil(() => there.All(node => node.Machine.Keys.Refused is not null), 3 * SealedFlock.Patience), SealedFlock.Describe(flock));
+        SealedFlock.Place(flock, here[0], OrderKind.Approve, OrderNodes.Write([.. there.Select(node => node.Id)]));
+        Assert.True(flock.RunUntil(() => flock.IsAtOne() && flock.Living.All(node => node.Machine.Keys.Refused is null), SealedFlock.Patience), SealedFlock.Describe(flock));
     }
 
     private static (TestFlock Flock, TestNode[] Here, TestNode[] There) Two(ulong seed, bool isSealed)
