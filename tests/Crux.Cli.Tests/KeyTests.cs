@@ -129,7 +129,7 @@ public sealed class KeyTests
         Assert.Equal(node.Keys.OfferedSecret, file.Secret.ToArray());
         Assert.Equal(node.Desk.Key.PublicKey, file.OperatorPublicKey.ToArray());
         var order = Assert.Single(node.Desk.Orders);
-        Assert.Equal((OrderKind.ReplaceSecret, 32), (order.Kind, order.Payload.Length));
+        Assert.Equal((OrderKind.ReplaceSecret, 98), (order.Kind, order.Payload.Length));
         Assert.DoesNotContain(Convert.ToBase64String(file.Secret.Span), run.Out + run.Error, StringComparison.Ordinal);
         var again = await node.RunAsync("secret", "replace", "--out", folder.At("new.flock"), "--operator-key", key);
         Assert.Contains("is not overwritten", again.Error, StringComparison.Ordinal);

@@ -165,6 +165,19 @@ public sealed class LyingNodeTests : IAsyncLifetime
         Assert.Equal(Desk.Key.PublicKey, FlockFile.Read(file).OperatorPublicKey.ToArray());
     }
 
+    [Theory, InlineData("commitment"), InlineData("tag"), InlineData("length")]
+    public async Task A_secret_of_its_own_is_not_ordered(string wrong)
+    {
+        _node.Keys.Lie = truth => wrong switch
+        {
+            "commitment" => truth with { Payload = new byte[truth.Payload.Length] },
+            "tag" => truth with { Tag = (ushort)~truth.Tag },
+            _ => truth with { Payload = truth.Payload[32..] },
+        };
+        await RefusesAsync(Root, $"secret replace --out {_folder.At("new.flock")}", "is the new secret");
+        Assert.False(File.Exists(_folder.At("new.flock")));
+    }
+
     [Fact]
     public async Task An_operator_of_its_own_naming_stands_out_in_the_record()
     {

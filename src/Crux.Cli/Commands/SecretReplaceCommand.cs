@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Crux.Cli.Json;
 using Crux.Cli.Text;
+using Crux.Machines.Flock;
 using Crux.Machines.Flock.Authority;
+using Crux.Machines.Flock.Keys;
 using Crux.Node.Security;
 using Crux.Protos;
 using Google.Protobuf;
@@ -40,14 +42,14 @@ internal static class SecretReplaceCommand
         }
         var flock = FlockFile.Create((await OperatorOrders.ProveRootAsync(node, keyPath, cancellationToken)).Span);
         // Offered first, and written before it is ordered: a secret that only the flock knows would lock new machines out.
-        var offer = await node.Operator.OfferSecretAsync(new OfferSecretRequest { Secret = ByteString.CopyFrom(flock.Secret.Span) }, node.Within(cancellationToken));
+        var offer = await OfferAsync(node, flock, keyPath, cancellationToken);
         Write(flock, path);
         using var file = new OrderedFile(run.Terminal);
         file.IsAt(path);
-        await OperatorOrders.GiveAsync(node, keyPath, OrderKind.ReplaceSecret, offer.Payload.Memory, cancellationToken, file);
+        await OperatorOrders.GiveAsync(node, keyPath, OrderKind.ReplaceSecret, offer.Payload, cancellationToken, file);
         // Not by the generation's number: a leader that has not heard of the order makes keys as well.
-        var keys = await Rotation.FollowAsync(run, node, now => now.SecretTag == offer.SecretTag || HasPassedOver(now), cancellationToken);
-        var (isDone, tag) = (keys.SecretTag == offer.SecretTag, Rotation.Hex(offer.SecretTag));
+        var keys = await Rotation.FollowAsync(run, node, now => now.SecretTag == offer.Tag || HasPassedOver(now), cancellationToken);
+        var (isDone, tag) = (keys.SecretTag == offer.Tag, Rotation.Hex(offer.Tag));
         if (!isDone && HasPassedOver(keys))
         {
             file.IsTold();
@@ -64,6 +66,17 @@ internal static class SecretReplaceCommand
             });
         file.IsTold();
         return Rotation.Tell(run, keys, isDone);
+    }
+
+    private static async Task<OfferedSecret> OfferAsync(NodeConnection node, FlockFile flock, string keyPath, CancellationToken cancellationToken)
+    {
+        var addressee = (await node.GetScrutinyAsync(keyPath, cancellationToken)).Claimed.Reply;
+        var reply = await node.Operator.OfferSecretAsync(new OfferSecretRequest { Secret = ByteString.CopyFrom(flock.Secret.Span) }, node.Within(cancellationToken));
+        var offer = new OfferedSecret(reply.Payload.Memory, (ushort)reply.SecretTag);
+        return offer.IsCommittedTo(new FlockCredentials(addressee.Flock, new BlocId(addressee.Bloc), flock.Secret))
+            ? offer
+            : throw new Failure(ExitCode.Refused, "Nothing was done: the node does not show that what it wants signed is the new secret. "
+                + "Compare 'crux --version' with 'fulcrum --version' there; if they are the same, trust that node no more, and ask another.");
     }
 
     // The leader has answered the order, and no other keys are to come.

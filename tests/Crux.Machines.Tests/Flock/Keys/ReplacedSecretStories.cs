@@ -1,3 +1,4 @@
+using Crux.Machines.Flock;
 using Crux.Machines.Flock.Authority;
 
 namespace Crux.Machines.Tests.Flock.Keys;
@@ -110,6 +111,21 @@ public sealed class ReplacedSecretStories
         flock.Run(TimeSpan.FromSeconds(70));
         SealedFlock.StartAgain(flock, off, Fresh);
         Assert.True(flock.RunUntil(() => flock.IsAtOne() && SealedFlock.HaveKeys(flock, 3), SealedFlock.Patience), SealedFlock.Describe(flock));
+    }
+
+    [Fact]
+    public void A_thiefs_secret_under_the_commitment_to_the_operators_is_not_taken()
+    {
+        var flock = SealedFlock.Of(3, 1);
+        var (leader, thief) = (SealedFlock.LeaderOf(flock), SealedFlock.MemberOf(flock));
+        var (honest, own) = (thief.Machine.OfferSecret(flock.Now, Fresh)!, thief.Machine.OfferSecret(flock.Now, new byte[32])!);
+        byte[] spliced = [.. own.Payload.Span[..^32], .. honest.Payload.Span[^32..]];
+        Assert.True((honest with { Payload = spliced }).IsCommittedTo(new FlockCredentials("test", new BlocId("bloc"), Fresh)));
+
+        var before = leader.Machine.Keys.SecretTag;
+        Assert.True(leader.Machine.Orders.Learn(flock.Order(thief, OrderKind.ReplaceSecret, spliced)));
+        Assert.True(flock.RunUntil(() => SealedFlock.HaveKeys(flock, 2), SealedFlock.Patience), SealedFlock.Describe(flock));
+        Assert.All(flock.Living, node => Assert.Equal(before, node.Machine.Keys.SecretTag));
     }
 
     private static void Replace(TestFlock flock, byte[] secret)
