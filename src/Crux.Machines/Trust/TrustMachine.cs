@@ -25,13 +25,16 @@ public sealed class TrustMachine
     /// <summary>Answers without the set that must have come before anybody goes over it: silence says nothing of what others have.</summary>
     public const int LostAfterAnswers = 3;
 
+    /// <summary>A member that showed more rules than this node has is taken to be gone once so many answers showed no more: five minutes of asking.</summary>
+    public const int GoneAfterAnswers = 60;
+
     private readonly INodeSigner _signer;
     private readonly SeededRandom _random;
     private readonly List<SignedRules> _offers = [];
     private OperatorOrder? _wanted;
     private Instant _missingSince;
     private int _answersWithout;
-    private bool _othersHaveOlder;
+    private int? _lastAnswerWithMore;
     private bool _isAsking;
     private TimeSpan _pause = FirstPause;
 
@@ -62,9 +65,9 @@ public sealed class TrustMachine
         ArgumentNullException.ThrowIfNull(roster);
         if (Current?.Order.Id == rules.Order.Id)
             return null;
-        // What is made here is made from no rules at all, and would wipe out theirs.
-        if (_wanted is not null && Current is null && _othersHaveOlder)
-            return "This node has none of the flock's rules, and other members have some: give the command on one of those. 'crux trust rules' shows what a node has.";
+        // What is made here is made from older rules, or from none, and would wipe out theirs.
+        if (_wanted is not null && _answersWithout - _lastAnswerWithMore < GoneAfterAnswers)
+            return "Other members have rules that this node has not: give the command on one of those. 'crux trust rules' shows what a node has.";
         if (_wanted is { } wanted && !MayGoOver(now, wanted, rules.Order, roster))
             return "There are newer rules, and this node doesn't have them yet. Give the command again in a moment, or on another node. Where other members answer and none has them, the root key may go over them after a minute.";
         if (RuleOrder.BriefOf(Current?.Rules ?? RuleSet.Empty) != rules.Terms.Before)
@@ -87,7 +90,7 @@ public sealed class TrustMachine
             Adopt(rules, outbox);
             return;
         }
-        (_wanted, _missingSince, _pause, _answersWithout, _othersHaveOlder) = (order, now, FirstPause, 0, false);
+        (_wanted, _missingSince, _pause, _answersWithout, _lastAnswerWithMore) = (order, now, FirstPause, 0, null);
         NextDeadline = now + _random.Next(FirstPause);
     }
 
@@ -129,7 +132,7 @@ public sealed class TrustMachine
         if (!isWhole)
             _missingSince = now;
         else if (others.Count == 0)
-            _answersWithout = LostAfterAnswers;
+            (_answersWithout, _lastAnswerWithMore) = (LostAfterAnswers, null);
         if (_isAsking || others.Count == 0)
         {
             NextDeadline = now + LongestPause;
@@ -162,7 +165,8 @@ public sealed class TrustMachine
             return true;
         if (!SignedRules.TryRead(bytes, out var rules) || !IsOf(rules.Order, flock))
             return false;
-        _othersHaveOlder = true;
+        if (Current is null)
+            _lastAnswerWithMore = _answersWithout;
         // The flock has judged the very order that is wanted, and more may be known of operators where another comes from than here.
         if (rules.Order.Digest != _wanted.Digest)
         {
@@ -174,8 +178,12 @@ public sealed class TrustMachine
             if (rules.Order.Sequence > flock.HighestSequence)
                 return true;
         }
+        if (!IsNewer(rules.Order, Current?.Order))
+            return true;
         // Newer than what is wanted is better still; older is what a member has that waits itself.
-        if (IsNewer(rules.Order, Current?.Order) && !IsNewer(_wanted, rules.Order))
+        if (IsNewer(_wanted, rules.Order))
+            _lastAnswerWithMore = _answersWithout;
+        else
             Adopt(rules, outbox);
         return true;
     }

@@ -161,6 +161,27 @@ public sealed class TrustStories : IDisposable
         Assert.Contains("give the command on one of those", machine.Offer(default(Instant) + (2 * TrustMachine.LostAfter), ofRoot, OperatorRoster.Empty), StringComparison.Ordinal);
     }
 
+    /// <summary>It was off while a denial was added, and going over the lost set took that denial from all.</summary>
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_node_goes_over_lost_rules_only_where_it_has_what_others_have(bool isBehind)
+    {
+        var (first, second) = (RuleTests.Set("allow web galumph2"), RuleTests.Set("deny web galumph2"));
+        var (lost, next) = (RuleTests.Set("allow batch galumph2"), RuleTests.Set("allow report galumph2"));
+        var (old, held) = (OfRoot(RuleSet.Empty, first), OfRoot(first, second));
+        var machine = new TrustMachine(isBehind ? old : held, _operator, 9);
+        machine.Learn(default, OfRoot(second, lost).Order, _outbox);
+        Repeat(machine, now => machine.Answer(now, held.ToBytes(), Flock with { HighestSequence = _sequence }, _outbox));
+
+        var ofRoot = OfRoot(machine.Current!.Rules, next);
+        Assert.Equal(isBehind, machine.Offer(default(Instant) + (2 * TrustMachine.LostAfter), ofRoot, OperatorRoster.Empty) is not null);
+
+        for (var answers = 0; answers < TrustMachine.GoneAfterAnswers; answers++)
+            machine.Answer(default, old.ToBytes(), Flock with { HighestSequence = _sequence }, _outbox);
+        Assert.Null(machine.Offer(default(Instant) + (2 * TrustMachine.LostAfter), ofRoot, OperatorRoster.Empty));
+
+        SignedRules OfRoot(RuleSet before, RuleSet after) => SignedRules.Join(Order(before, after, RuleChange.Add(after.Rules[0])), after)!;
+    }
+
     /// <summary>Its first order made the first rules again, and its services answered by those.</summary>
     [Fact]
     public void A_node_that_has_lost_its_rules_does_not_go_by_those_of_long_ago()
