@@ -31,6 +31,17 @@ public sealed class EmptyPassTests
     [InlineData(null, """{ "nodes": 8, "runOn": "0s", "network": { "loss": 1 } }""")]
     public void Views_are_counted_from_the_first_fault_among_running_nodes_or_not_at_all(int? changes, string text) => Assert.Equal(changes, Run(text).ViewChanges);
 
+    [Theory]
+    [InlineData(false, """{ "do": "loss", "nodes": [3], "inbound": 0.1, "for": "1s" }""")]
+    [InlineData(true, """{ "do": "loss", "nodes": [3], "inbound": 0.1, "for": "4s" }""")]
+    [InlineData(false, """{ "do": "partition", "nodes": [3] }, { "do": "heal", "after": "1s" }""")]
+    [InlineData(true, """{ "do": "partition", "nodes": [3] }""")]
+    public void A_fault_for_a_node_that_is_off_has_to_last_until_it_starts(bool isFelt, string fault)
+    {
+        var result = Run($$"""{ "nodes": 6, "runOn": "1s", "timeline": [{ "do": "await" }, { "do": "crash", "nodes": [3] }, {{fault}}, { "do": "powerOn", "nodes": [3], "after": "2s" }] }""");
+        Assert.Equal(!isFelt, result.Failures.Any(failure => failure.Contains("node3 was off from then", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void A_start_that_is_disturbed_before_its_last_boot_has_no_figures()
     {

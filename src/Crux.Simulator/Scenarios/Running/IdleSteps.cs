@@ -5,14 +5,21 @@ namespace Crux.Simulator.Scenarios.Running;
 /// <summary>Tells of a step that would do less than its file says: a run that held without its fault shows nothing.</summary>
 internal sealed class IdleSteps(FlockSimulation world)
 {
-    // A fault may be laid for machines that are off, if one of them starts later.
-    private readonly List<(Step Step, IReadOnlyList<int> Nodes, int Boots)> _laid = [];
+    // A fault may be laid for machines that are off, if one of them starts while it lasts.
+    private readonly List<LaidFault> _laid = [];
     private (Step Step, TimeSpan At)? _last;
 
     /// <summary>What the step lacks, in words; null where it can be done to these nodes.</summary>
     public string? FindProblem(Step step, IReadOnlyList<int> nodes)
     {
         _last = (step, world.Now);
+        // Before each step, for the next boot of a node hides the one before.
+        _laid.RemoveAll(IsFelt);
+        if (step.Kind == StepKind.Heal)
+        {
+            foreach (var cut in _laid.Where(it => it.Step.Kind is StepKind.Partition or StepKind.OneWay))
+                cut.Until ??= world.Now;
+        }
         return step.Kind switch
         {
             StepKind.Network => null,
@@ -25,8 +32,8 @@ internal sealed class IdleSteps(FlockSimulation world)
     /// <summary>At the end: the steps of which no node has felt anything, and why.</summary>
     public IEnumerable<(Step Step, string Why)> FindUnfelt()
     {
-        foreach (var (step, nodes, _) in _laid.Where(it => BootsOf(it.Nodes) == it.Boots))
-            yield return (step, $"{(nodes is [var one] ? $"{world.Nodes[one].Name} was" : "its nodes were")} off from then to the end");
+        foreach (var (step, nodes, _) in _laid.Where(it => !IsFelt(it)))
+            yield return (step, $"{(nodes is [var one] ? $"{world.Nodes[one].Name} was" : "its nodes were")} off from then to its end");
         if (_last is var (last, at) && at == world.Now)
             yield return (last, "the run ended at that very moment: give it a 'runOn', or a 'wait'");
     }
@@ -53,10 +60,11 @@ internal sealed class IdleSteps(FlockSimulation world)
     {
         // Of a list each one is meant; of a rack, whoever runs.
         IEnumerable<IReadOnlyList<int>> meant = step.Nodes.Kind == NodePickKind.Numbers ? nodes.Chunk(1) : [[.. nodes]];
-        _laid.AddRange(meant.Where(some => !some.Any(node => world.Nodes[node].IsOn)).Select(some => (step, some, BootsOf(some))));
+        _laid.AddRange(meant.Where(some => !some.Any(node => world.Nodes[node].IsOn)).Select(some => new LaidFault(step, some, [.. some.Select(node => world.Nodes[node].Boots)]) { Until = world.Now + step.For }));
     }
 
-    private int BootsOf(IReadOnlyList<int> nodes) => nodes.Sum(node => world.Nodes[node].Boots);
+    private bool IsFelt(LaidFault fault) =>
+        fault.Nodes.Where((node, place) => world.Nodes[node].Boots > fault.Boots[place] && world.Nodes[node].BootedAt < (fault.Until ?? TimeSpan.MaxValue).Ticks).Any();
 
     private static bool Fits(StepKind kind, SimulatedNode node) => kind switch
     {
@@ -65,4 +73,9 @@ internal sealed class IdleSteps(FlockSimulation world)
         StepKind.Leave or StepKind.Pause => node.IsRunning,
         _ => true,
     };
+
+    private sealed record LaidFault(Step Step, IReadOnlyList<int> Nodes, int[] Boots)
+    {
+        public TimeSpan? Until { get; set; }
+    }
 }
