@@ -61,7 +61,7 @@ public readonly record struct AddressRange(NetAddress First, int PrefixLength)
         range = default;
         var parts = text?.Split('/') ?? [];
         if (parts.Length != 2
-            || !IPAddress.TryParse(parts[0], out var ip) || !NetAddress.IsPlain(ip)
+            || !IPAddress.TryParse(parts[0], out var ip) || !NetAddress.IsPlain(ip) || !NetAddress.IsSpelledOut(ip, parts[0])
             || !int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out var length))
             return false;
         var first = NetAddress.From(ip, 0);

@@ -60,6 +60,9 @@ public readonly record struct NetAddress(ulong High, ulong Low, ushort Port) : I
     public static bool IsPlain(IPAddress address) =>
         address.AddressFamily == AddressFamily.InterNetwork || !(address.IsIPv4MappedToIPv6 || address.IsIPv6LinkLocal || address.ScopeId != 0);
 
+    /// <summary>Whether an address is of IPv6, or was written as four decimal numbers: the framework reads <c>172.16</c> as 172.0.0.16, and <c>010</c> as 8.</summary>
+    public static bool IsSpelledOut(IPAddress address, string text) => address.AddressFamily != AddressFamily.InterNetwork || address.ToString() == text;
+
     /// <summary>Converts to the framework's type; allocates.</summary>
     public IPAddress ToIPAddress()
     {

@@ -6,7 +6,7 @@ namespace Crux.Node.Confab;
 /// <summary>Where this node listens, and where it guesses that others are.</summary>
 /// <param name="Address">The node's own address.</param>
 /// <param name="Neighbourhood">What it probes: its own prefix, narrowed, and the ranges that its operator named. None lies within another.</param>
-/// <param name="Contacts">Single addresses that it probes as well. None is its own, lies in the neighbourhood, or comes twice.</param>
+/// <param name="Contacts">Single addresses that it asks first. None is its own, or comes twice.</param>
 public sealed record AddressPlan(NetAddress Address, IReadOnlyList<AddressRange> Neighbourhood, IReadOnlyList<NetAddress> Contacts)
 {
     /// <summary>The widest range probed unasked: 1,024 addresses, of IPv4 and of IPv6. Wider is the operator's word.</summary>
@@ -16,12 +16,16 @@ public sealed record AddressPlan(NetAddress Address, IReadOnlyList<AddressRange>
     public const int NarrowestGuessV6 = 118;
 
     private const int SingleV6 = 128;
+    private const int PointToPoint = 31;
+
+    // RFC 1918 and RFC 6598.
+    private static readonly AddressRange[] PrivateRanges = [new(0x0A00_0000, 8), new(0xAC10_0000, 12), new(0xC0A8_0000, 16), new(0x6440_0000, 10)];
 
     /// <summary>The most ranges that one node may be given.</summary>
     public const int MaxRanges = 64;
 
     /// <summary>Plans from this machine's interfaces.</summary>
-    /// <param name="address">The operator's choice, or null to take the one address that others can reach; of several the one that leads out of the machine's network.</param>
+    /// <param name="address">The operator's choice, or null to take the one address that others can reach; of several the one in <paramref name="ranges"/>, else the one that leads out of the machine's network.</param>
     /// <param name="port">The flock's port.</param>
     /// <param name="ranges">CIDRs to probe as well; one that holds the address stands in the place of the guessed prefix.</param>
     /// <param name="contacts">Single addresses to probe as well, with the flock's port where they name none.</param>
@@ -33,14 +37,14 @@ public sealed record AddressPlan(NetAddress Address, IReadOnlyList<AddressRange>
     {
         if (port is < 0 or > ushort.MaxValue)
             throw new ConfabException($"{port} is not a port: give --port a number from 1 to 65535.");
-        var local = address is { Length: > 0 } ? Named(address, interfaces) : TheOnly(interfaces);
+        var given = ranges.Select(Parse).ToList();
+        var local = address is { Length: > 0 } ? Named(address, interfaces) : TheOnly(interfaces, given);
         var own = local.Address.WithPort((ushort)port);
-        var given = ranges.Select(text => Parse(text, own)).ToList();
+        given.ForEach(range => NeedFamily(range.ToString(), range.First, own, "--range"));
         var around = Around(local);
         // A range that holds this node is the operator's word on its neighbourhood, narrower or wider; others come on top of the guess.
         var here = given.Exists(range => range.Contains(local.Address));
-        var neighbourhood = Widest(here ? given : [around, .. given]);
-        return new(own, neighbourhood, Beyond(neighbourhood, own, contacts));
+        return new(own, Widest(here ? given : [around, .. given]), Others(own, contacts));
     }
 
     /// <summary>The address that a start would take now in the place of <paramref name="own"/>; null where it is the same, a tunnel's, or the start would fail.</summary>
@@ -52,7 +56,7 @@ public sealed record AddressPlan(NetAddress Address, IReadOnlyList<AddressRange>
         try
         {
             var planned = Make(null, own.Port, ranges, contacts, interfaces).Address;
-            return planned == own || TheOnly(interfaces).IsInner ? null : planned;
+            return planned == own || TheOnly(interfaces, [.. ranges.Select(Parse)]).IsInner ? null : planned;
         }
         catch (ConfabException)
         {
@@ -60,9 +64,11 @@ public sealed record AddressPlan(NetAddress Address, IReadOnlyList<AddressRange>
         }
     }
 
-    // DHCPv6 hands out single addresses, and says nothing of the link's prefix.
+    // DHCPv6, some clouds and routed racks hand out single addresses, and say nothing of who is near. Beside a public one of IPv4 are strangers.
     private static AddressRange Around(LocalInterface local)
     {
+        if (local.PrefixLength >= PointToPoint && Array.Exists(PrivateRanges, range => range.Contains(local.Address)))
+            return AddressRange.Around(local.Address, NarrowestGuess);
         if (local.Address.IsV4)
             return AddressRange.Around(local.Address, Math.Max(local.PrefixLength, NarrowestGuess));
         var isWhole = local.PrefixLength == SingleV6 && !local.IsLoopback;
@@ -71,9 +77,12 @@ public sealed record AddressPlan(NetAddress Address, IReadOnlyList<AddressRange>
 
     // Machines with both have IPv4 in common with those that have it alone. Bridges of containers and tunnels come up when they like, and a node that has run for months must
     // start again: at the address that leads out, and not at a bridge's where the card has lost its own for a while.
-    private static LocalInterface TheOnly(IReadOnlyList<LocalInterface> interfaces)
+    private static LocalInterface TheOnly(IReadOnlyList<LocalInterface> interfaces, List<AddressRange> given)
     {
         var usable = interfaces.Where(candidate => !candidate.IsLoopback && !candidate.Address.IsLinkLocal && (!candidate.IsInner || candidate.IsWayOut)).ToList();
+        // Where the others are looked for, they look for this one.
+        if (usable.FindAll(candidate => given.Exists(range => range.Contains(candidate.Address))) is [_, ..] within)
+            usable = within;
         if (usable.Exists(candidate => candidate.Address.IsV4))
             usable.RemoveAll(candidate => !candidate.Address.IsV4);
         if (usable.Count > 1 && usable.Count(candidate => candidate.IsWayOut) == 1)
@@ -109,13 +118,8 @@ public sealed record AddressPlan(NetAddress Address, IReadOnlyList<AddressRange>
         throw new ConfabException($"{address} is not an address of this machine: give --address one of {string.Join(", ", others)}.");
     }
 
-    private static AddressRange Parse(string text, NetAddress own)
-    {
-        if (!AddressRange.TryParse(text, out var range))
-            throw new ConfabException($"'{text}' is not a range of addresses for --range: {AddressRange.Form}.");
-        NeedFamily(text, range.First, own, "--range");
-        return range;
-    }
+    private static AddressRange Parse(string text) =>
+        AddressRange.TryParse(text, out var range) ? range : throw new ConfabException($"'{text}' is not a range of addresses for --range: {AddressRange.Form}.");
 
     private static void NeedFamily(string text, NetAddress other, NetAddress own, string flag)
     {
@@ -126,7 +130,8 @@ public sealed record AddressPlan(NetAddress Address, IReadOnlyList<AddressRange>
     private static List<AddressRange> Widest(List<AddressRange> ranges)
     {
         var kept = new List<AddressRange>();
-        foreach (var range in ranges.OrderBy(range => range.PrefixLength))
+        // Members share a sweep by counting through this list: the same ranges must stand in the same order.
+        foreach (var range in ranges.OrderBy(range => range.PrefixLength).ThenBy(range => range.First))
         {
             if (!kept.Exists(wider => wider.Contains(range.First)))
                 kept.Add(range);
@@ -134,8 +139,8 @@ public sealed record AddressPlan(NetAddress Address, IReadOnlyList<AddressRange>
         return kept.Count <= MaxRanges ? kept : throw new ConfabException($"{kept.Count} ranges are too many: give at most {MaxRanges}, wider ones.");
     }
 
-    // One list of contacts may serve all machines: each leaves out itself, and what it looks at anyway.
-    private static List<NetAddress> Beyond(List<AddressRange> neighbourhood, NetAddress own, IEnumerable<string> contacts)
+    // One list of contacts may serve all machines: each leaves out itself.
+    private static List<NetAddress> Others(NetAddress own, IEnumerable<string> contacts)
     {
         var kept = new SortedSet<NetAddress>();
         foreach (var text in contacts)
@@ -144,7 +149,7 @@ public sealed record AddressPlan(NetAddress Address, IReadOnlyList<AddressRange>
                 throw new ConfabException(problem);
             NeedFamily(text, contact, own, "--contact");
             contact = contact.Port == 0 ? contact.WithPort(own.Port) : contact;
-            if (contact != own && !(contact.Port == own.Port && neighbourhood.Exists(range => range.Contains(contact))))
+            if (contact != own)
                 kept.Add(contact);
         }
         return kept.Count <= FlockOptions.MaxContacts

@@ -20,7 +20,7 @@ internal static class ContactAddress
         if (!NetAddress.IsPlain(endpoint.Address))
             return $"'{text}' is an IPv6 address of one link, or an IPv4 address in the form of one, and a flock needs such as mean the same on all machines: {Form}.";
         // "23123" and "10.1" read as addresses too; nobody means those.
-        if ((parsed.IsV4 && (text!.Count(letter => letter == '.') != 3 || parsed.V4Bits >= FirstMulticast)) || parsed.IsAny || parsed.IsMulticast)
+        if (!NetAddress.IsSpelledOut(endpoint.Address, text!.Split(':')[0]) || (parsed.IsV4 && parsed.V4Bits >= FirstMulticast) || parsed.IsAny || parsed.IsMulticast)
             return $"'{text}' is not the address of one machine: {Form}.";
         contact = parsed;
         return null;

@@ -101,7 +101,7 @@ public sealed class AddressPlanTests
     {
         var plan = AddressPlan.Make(null, 23123, ["fd00:1::/108", "fd00:2::/118"], ["[fd00:9::7]:4000", "fd00:9::8", "fd00:2::9"], [Lo6, Eth6]);
         Assert.Equal(["fd00:1::/108", "fd00:2::/118"], plan.Neighbourhood.Select(range => range.ToString()));
-        Assert.Equal(["[fd00:9::7]:4000", "[fd00:9::8]:23123"], plan.Contacts.Select(contact => contact.ToString()));
+        Assert.Equal(["[fd00:2::9]:23123", "[fd00:9::7]:4000", "[fd00:9::8]:23123"], plan.Contacts.Select(contact => contact.ToString()));
         foreach (var make in (Action[])[() => AddressPlan.Make(null, 23123, ["10.7.0.0/22"], [], [Eth6]), () => AddressPlan.Make(null, 23123, ["fd00:7::/118"], [], [Eth0]), () => AddressPlan.Make(null, 23123, [], ["10.7.0.1"], [Eth6])])
             Assert.Contains("a flock speaks one of the two", Assert.Throws<ConfabException>(make).Message, StringComparison.Ordinal);
     }
@@ -111,28 +111,50 @@ public sealed class AddressPlanTests
         Assert.Contains("eth0 fd00:1::5:3/64", Assert.Throws<ConfabException>(() => AddressPlan.Make("fe80::5:3", 23123, [], [], [LinkLocal6, Eth6])).Message, StringComparison.Ordinal);
 
     [Fact]
+    public void Two_racks_that_name_each_other_count_their_addresses_alike() => Assert.Equal(
+        AddressPlan.Make(null, 23123, ["10.1.6.0/24"], [], [Eth0]).Neighbourhood, AddressPlan.Make(null, 23123, ["10.1.5.0/24"], [], [Of("eth0", "10.1.6.3", 24)]).Neighbourhood);
+
+    [Fact]
     public void Ranges_are_added_and_those_within_another_are_dropped()
     {
         var plan = AddressPlan.Make(null, 23123, ["10.1.0.0/16", "10.7.0.0/22", "10.7.1.0/24"], [], [Lo, Eth0]);
         Assert.Equal(["10.1.0.0/16", "10.7.0.0/22"], plan.Neighbourhood.Select(range => range.ToString()));
     }
 
-    [Fact]
-    public void A_range_that_cannot_be_read_is_quoted() =>
-        Assert.Contains("'10.1.0.0'", Assert.Throws<ConfabException>(() => AddressPlan.Make(null, 23123, ["10.1.0.0"], [], [Eth0])).Message, StringComparison.Ordinal);
+    [Theory]
+    [InlineData("10.1.5.0/24", "10.1.5.3:23123")]
+    [InlineData("fd00:1::/108", "[fd00:1::5:3]:23123")]
+    [InlineData("10.0.0.0/8", "10.2.5.3:23123")]
+    [InlineData("10.9.0.0/24", "10.2.5.3:23123")]
+    public void Of_several_addresses_the_one_in_the_range_goes_before_the_way_out(string range, string address) =>
+        Assert.Equal(address, AddressPlan.Make(null, 23123, [range], [], [Lo, Eth0, Eth6, Eth1 with { IsWayOut = true }]).Address.ToString());
+
+    [Theory]
+    [InlineData("10.128.0.5", 32, "10.128.0.0/22")]
+    [InlineData("172.31.4.5", 31, "172.31.4.0/22")]
+    [InlineData("10.128.0.5", 29, "10.128.0.0/29")]
+    [InlineData("203.0.113.5", 32, "203.0.113.5/32")]
+    public void A_single_address_of_ipv4_has_neighbours_where_it_is_private(string address, int prefixLength, string range) =>
+        Assert.Equal(range, Assert.Single(AddressPlan.Make(null, 23123, [], [], [Of("eth0", address, prefixLength)]).Neighbourhood).ToString());
+
+    /// <summary>The second was 172.0.0.0/12, a million addresses of strangers, and the third 8.1.0.0/22.</summary>
+    [Theory, InlineData("10.1.0.0"), InlineData("172.16/12"), InlineData("010.1.0.0/22")]
+    public void A_range_that_cannot_be_read_is_quoted(string range) =>
+        Assert.Contains($"'{range}'", Assert.Throws<ConfabException>(() => AddressPlan.Make(null, 23123, [range], [], [Eth0])).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void Contacts_are_what_the_ranges_do_not_hold_each_once_and_never_the_own_address()
+    public void Contacts_count_within_the_ranges_too_each_once_and_never_the_own_address()
     {
         string[] contacts = ["10.9.0.7", "10.1.5.3", "10.1.5.8", "10.9.0.7:23123", "10.1.5.8:4000", "10.1.5.3:4000"];
         var plan = AddressPlan.Make(null, 23123, [], contacts, [Lo, Eth0]);
-        Assert.Equal(["10.1.5.3:4000", "10.1.5.8:4000", "10.9.0.7:23123"], plan.Contacts.Select(contact => contact.ToString()));
+        Assert.Equal(["10.1.5.3:4000", "10.1.5.8:4000", "10.1.5.8:23123", "10.9.0.7:23123"], plan.Contacts.Select(contact => contact.ToString()));
     }
 
     [Theory]
     [InlineData("mill7", "10.1.0.7:23123")]
     [InlineData("", "10.1.0.7:23123")]
     [InlineData("23123", "10.1.0.7:23123")]
+    [InlineData("010.1.0.7:4000", "10.1.0.7:23123")]
     [InlineData("10.1", "10.1.0.7:23123")]
     [InlineData("10.1.0.0/22", "10.1.0.7:23123")]
     [InlineData("10.1.0.7:65536", "10.1.0.7:23123")]
