@@ -18,7 +18,7 @@ public sealed class CruxNodeOptions
     public const int MaxSocketPathBytes = 107;
 
     /// <summary>The longest rack name.</summary>
-    public const int MaxRackLength = 64;
+    public const int MaxRackBytes = 64;
 
     private static readonly TimeSpan ShortestKeyPeriod = TimeSpan.FromMinutes(1), LongestKeyPeriod = TimeSpan.FromDays(30);
 
@@ -44,15 +44,15 @@ public sealed class CruxNodeOptions
     public IList<string> Ranges { get; init => field = value ?? []; } = [];
 
     /// <summary>
-    /// Single addresses where other nodes may be, beyond the ranges, such as <c>10.9.0.7</c>, <c>10.9.0.7:23123</c> or <c>[fd00:1::7]:23123</c>; at most 1,024.
-    /// They are looked at as the ranges are, so one that answers is enough; the node's own is passed over. Default: none.
+    /// Single addresses where other nodes may be, in the ranges or beyond, such as <c>10.9.0.7</c>, <c>10.9.0.7:23123</c> or <c>[fd00:1::7]:23123</c>; at most 1,024.
+    /// They are asked at once, and one that answers is enough; the node's own is passed over. Default: none.
     /// </summary>
     public IList<string> Contacts { get; init => field = value ?? []; } = [];
 
     /// <summary>What people call this node; see <see cref="NameRules"/>. Default: the host's name.</summary>
     public string Name { get; set; } = Environment.MachineName;
 
-    /// <summary>The rack that the machine stands in, at most 64 characters: clients prefer services of their own rack. Default: none.</summary>
+    /// <summary>The rack that the machine stands in, at most 64 bytes of UTF-8: clients prefer services of their own rack. Default: none.</summary>
     public string Rack { get; set => field = value ?? ""; } = "";
 
     /// <summary>Where the node keeps its key. Default <c>/var/lib/crux</c>.</summary>
@@ -115,8 +115,8 @@ public sealed class CruxNodeOptions
             problems.Add($"Keys can't be replaced every {KeyPeriod}: set Crux:KeyPeriod or give --key-period from {ShortestKeyPeriod} to {LongestKeyPeriod}, such as 12:00:00.");
         if (!NameRules.Holds(Name))
             problems.Add($"'{Name}' can't be this node's name: it needs {NameRules.InWords}. Set Crux:Name or give --name.");
-        if (Rack.Length > MaxRackLength || Rack.Any(char.IsControl))
-            problems.Add($"The rack's name is too long or holds control characters: at most {MaxRackLength} characters. Set Crux:Rack or give --rack.");
+        if (System.Text.Encoding.UTF8.GetByteCount(Rack) > MaxRackBytes || Rack.Any(char.IsControl))
+            problems.Add($"The rack's name is too long or holds control characters: at most {MaxRackBytes} bytes of UTF-8. Set Crux:Rack or give --rack.");
         if (string.IsNullOrWhiteSpace(StateDirectory))
             problems.Add("There is no state directory: set Crux:StateDirectory or give --state DIRECTORY.");
         if (string.IsNullOrWhiteSpace(Socket))

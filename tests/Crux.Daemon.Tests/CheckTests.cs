@@ -50,6 +50,7 @@ public sealed class CheckTests : IDisposable
     [Theory]
     [InlineData("CRUX__KEYPERIOD", "24:00:00", "from 24 hours on with days")]
     [InlineData("CRUX__KEYPERIOD", "12", "write hours, minutes and seconds")]
+    [InlineData("CRUX__RACK", "ääääääääääääääääääääääääääääääääää", "at most 64 bytes")]
     [InlineData("LOGGING__LOGLEVEL__DEFAULT", "Info", "write one of Trace, Debug, Information")]
     public async Task A_setting_that_does_not_mean_what_it_seems_to_is_told(string key, string value, string lesson)
     {
@@ -158,6 +159,26 @@ public sealed class CheckTests : IDisposable
             ("CRUX__CONTACTS__0", "127.9.0.9"));
         Assert.Equal(0, await check.Exit());
         await check.Says("and at 127.9.0.7:23123, 127.9.0.8:4000.");
+    }
+
+    [Theory]
+    [InlineData("""["127.9.0.7", "127.9.0.8"]""", "CRUX__CONTACTS__0", "127.9.0.9", "and at 127.9.0.9:23123.")]
+    [InlineData("\"127.9.0.7\"", "CRUX__CONTACTS__0", "127.9.0.9", "and at 127.9.0.9:23123.")]
+    [InlineData("""["127.9.0.7"]""", "CRUX__CONTACTS", "", "looked for nowhere")]
+    public async Task The_list_of_the_later_source_counts_alone(string inFile, string key, string value, string words)
+    {
+        await File.WriteAllTextAsync(
+            Path.Combine(_files.Directory, "appsettings.json"),
+            $$"""{ "Crux": { "Address": "{{_files.AddressOf(1)}}", "Ranges": ["{{_files.AddressOf(1)}}/32"], "Contacts": {{inFile}} } }""", TestContext.Current.CancellationToken);
+        await using var check = FulcrumProcess.Start(_files.Directory, ["check", "--state", _files.Directory, "--socket", Path.Combine(_files.Directory, "1.sock")], (key, value));
+        await check.Says(words);
+    }
+
+    [Fact]
+    public async Task A_mistyped_flag_after_a_list_is_no_item_of_it()
+    {
+        await using var check = FulcrumProcess.Start(_files.Directory, [.. _files.Flags("check", 1), "--contact", "127.9.0.7", "--adress"]);
+        Assert.Equal(2, await check.Exit());
     }
 
     [Fact]

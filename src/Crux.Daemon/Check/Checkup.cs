@@ -69,7 +69,9 @@ internal static class Checkup
         try
         {
             plan = AddressPlan.Make(options.Address, options.Port, options.Ranges, options.Contacts);
-            findings.Add(Finding.Ok("address", $"{plan.Address}, others looked for in {string.Join(", ", plan.Neighbourhood)}{AndAt(plan)}."));
+            findings.Add(plan is { Neighbourhood: [{ Count: 1 }], Contacts: [] }
+                ? Finding.Warn("address", $"{plan.Address}, others looked for nowhere: unless it is to be alone, give a --range or a --contact.")
+                : Finding.Ok("address", $"{plan.Address}, others looked for in {string.Join(", ", plan.Neighbourhood)}{AndAt(plan)}."));
         }
         catch (ConfabException problem)
         {

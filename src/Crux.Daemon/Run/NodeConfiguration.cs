@@ -55,11 +55,8 @@ internal sealed class NodeConfiguration
                 throw new FormatException($"Crux:KeyPeriod is '{period}': {PeriodText.Form}");
             DemandLevels(root);
             var options = section.Get<CruxNodeOptions>() ?? new CruxNodeOptions();
-            // The binder takes lists item by item (CRUX__RANGES__0), and drops without a word what was given as one text.
-            Replace(options.Ranges, Items(section["Ranges"]));
-            Replace(options.Contacts, Items(section["Contacts"]));
-            Replace(options.Ranges, flags.Ranges(parsed));
-            Replace(options.Contacts, flags.Contacts(parsed));
+            Replace(options.Ranges, LastList(root, section.GetSection(nameof(options.Ranges)).Path));
+            Replace(options.Contacts, LastList(root, section.GetSection(nameof(options.Contacts)).Path));
             return new NodeConfiguration(root, options, Unknown(section));
         }
         catch (Exception problem) when (problem is InvalidDataException or InvalidOperationException or FormatException)
@@ -86,11 +83,20 @@ internal sealed class NodeConfiguration
 
     private static string[] Items(string? text) => text?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
 
-    // Lists of two sources would be mixed item by item: flags replace the whole list.
+    // The binder mixes the lists of two sources item by item (CRUX__RANGES__0), and drops without a word what was given as one text.
+    private static string[] LastList(IConfigurationRoot root, string path)
+    {
+        foreach (var source in root.Providers.Reverse())
+        {
+            var keys = source.GetChildKeys([], path).Select(child => ConfigurationPath.Combine(path, child)).ToList();
+            if (source.TryGet(path, out _) || keys.Count > 0)
+                return [.. keys.Prepend(path).SelectMany(key => source.TryGet(key, out var text) ? Items(text) : [])];
+        }
+        return [];
+    }
+
     private static void Replace(IList<string> configured, string[] given)
     {
-        if (given.Length == 0)
-            return;
         configured.Clear();
         foreach (var one in given)
             configured.Add(one);

@@ -11,21 +11,19 @@ internal sealed class NodeFlags
     private readonly Option<string?> _flock = new("--flock") { Description = "The flock's name. Needed.", HelpName = "NAME" };
     private readonly Option<string?> _bloc = new("--bloc") { Description = "The bloc's id: only nodes of one bloc flock together. Needed.", HelpName = "NAME" };
     private readonly Option<string?> _flockFile = new("--flock-file") { Description = "The flock file that 'crux secret new' made. Needed.", HelpName = "PATH" };
-    private readonly Option<string?> _address = new("--address") { Description = "This node's own address, IPv4 or IPv6, as all of its flock. Default: that of the interface.", HelpName = "IP" };
+    private readonly Option<string?> _address = new("--address") { Description = "This node's own address, IPv4 or IPv6, as all of its flock. Default: that of the interface; of several, the one in a --range.", HelpName = "IP" };
     private readonly Option<int?> _port = new("--port") { Description = "The flock's port, UDP and TCP, alike on all nodes. Default: 23123.", HelpName = "PORT" };
 
     private readonly Option<string[]> _range = new("--range")
     {
         Description = "Where other nodes may be; can be repeated. Default: the own prefix, narrowed to /22, or /118 of IPv6. A range that holds the own address replaces that.",
         HelpName = "CIDR",
-        AllowMultipleArgumentsPerToken = true,
     };
 
     private readonly Option<string[]> _contact = new("--contact")
     {
-        Description = "The address of a node beyond the ranges; can be repeated. One that answers is enough. Default: none.",
+        Description = "The address of a node that is asked at once, in the ranges or beyond; can be repeated. One that answers is enough. Default: none.",
         HelpName = "ADDRESS[:PORT]",
-        AllowMultipleArgumentsPerToken = true,
     };
 
     private readonly Option<string?> _name = new("--name") { Description = "What people call this node. Default: the host's name.", HelpName = "NAME" };
@@ -66,6 +64,8 @@ internal sealed class NodeFlags
         Set("FlockFile", parsed.GetValue(_flockFile));
         Set("Address", parsed.GetValue(_address));
         Set("Port", parsed.GetValue(_port)?.ToString(CultureInfo.InvariantCulture));
+        Set("Ranges", AsText(parsed.GetValue(_range)));
+        Set("Contacts", AsText(parsed.GetValue(_contact)));
         Set("Name", parsed.GetValue(_name));
         Set("Rack", parsed.GetValue(_rack));
         Set("StateDirectory", parsed.GetValue(_state));
@@ -83,9 +83,5 @@ internal sealed class NodeFlags
         }
     }
 
-    /// <summary>The ranges that flags give; empty where they give none.</summary>
-    public string[] Ranges(ParseResult parsed) => parsed.GetValue(_range) ?? [];
-
-    /// <summary>The contacts that flags give; empty where they give none.</summary>
-    public string[] Contacts(ParseResult parsed) => parsed.GetValue(_contact) ?? [];
+    private static string? AsText(string[]? items) => items is [_, ..] ? string.Join(',', items) : null;
 }
