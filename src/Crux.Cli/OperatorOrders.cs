@@ -136,7 +136,7 @@ internal static class OperatorOrders
         if (roster.Find(OperatorRoster.KeyOf(key.PublicKey)) is not { } own)
         {
             throw new Failure(ExitCode.Refused,
-                $"{keyPath} is not the key of this flock's operator: {reply.Bloc}/{reply.Flock} obeys key {Fingerprint(reply.OperatorKey.Span)}{(roster.Operators.IsEmpty ? "" : $" and {roster.Operators.Length} operators more, see 'crux operator list'")}, and this is {Fingerprint(key.PublicKey)}. "
+                $"{keyPath} is not the key of this flock's operator: {reply.Bloc}/{reply.Flock} obeys key {Fingerprint(reply.OperatorKey.Span)}{(roster.Operators.IsEmpty ? "" : $" and {roster.Operators.Length} more, see 'crux operator list'")}, and this is {Fingerprint(key.PublicKey)}. "
                 + "Use the NAME.operator file that 'crux secret new' made together with the flock's NAME.flock.");
         }
         if (own.Role < needed)

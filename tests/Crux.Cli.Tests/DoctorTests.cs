@@ -167,6 +167,21 @@ public sealed class DoctorTests
         Assert.Equal("member", (await node.RunAsync("doctor", name, "--json")).Json.GetProperty("findings")[0].GetProperty("code").GetString());
     }
 
+    [Theory, InlineData("doctor"), InlineData($"doctor {Missing}")]
+    public async Task A_flock_that_waits_for_the_one_to_take_it_in_says_why_nobody_joins(string command)
+    {
+        await using var node = await StaticNode.StartAsync(it => (it.Desk.Probe, it.Desk.Standing) =
+            (new(ProbeOutcome.Answer, ProbeOutcome.Answer, null), StaticDesk.Crowded with { Sealing = new SealStatus(0, 0, "", AbsorbedInto: 0x77) }));
+        Assert.Equal("released", (await node.RunAsync([.. command.Split(' '), "--json"])).Json.GetProperty("findings")[0].GetProperty("code").GetString());
+    }
+
+    [Fact]
+    public async Task A_range_of_the_own_address_alone_is_none()
+    {
+        await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = FlockStanding.None with { Ranges = [AddressRange.Around(StaticNode.At(1), 32)] });
+        Assert.Contains("no-range", (await node.RunAsync("doctor", "--json")).Out, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_flock_that_was_absorbed_is_foreign_no_more()
     {

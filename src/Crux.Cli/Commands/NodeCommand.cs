@@ -66,6 +66,8 @@ internal static class NodeCommand
         run.Answer(
             () => new OrderJson(name, order.Sequence, [.. ids.Select(id => id.ToString())]),
             terminal => terminal.Out.WriteLine($"Order {order.Sequence}, {name} {NodeNames.WithIds(nodes, ids)}, is given; {node.Spread}."));
+        if (kind == OrderKind.Approve && keys.ShutOut.Any(it => it.Revoked && ids.Contains(NodeId.Read(it.NodeId.Span))))
+            run.Warn("If the secret was replaced since a node was revoked, it comes back only with the new flock file, and a restart.");
         if (kind == OrderKind.Deny)
             run.Warn(KnownNodes.Forget(keyPath, ids));
         if (kind == OrderKind.Deny && keys.Generation == 0)

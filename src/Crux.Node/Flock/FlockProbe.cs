@@ -23,7 +23,7 @@ internal static class FlockProbe
 
     public static async Task<ProbeResult> AskAsync(FlockDriver flock, NetAddress address, CancellationToken cancellationToken)
     {
-        var connecting = ConnectAsync(address, cancellationToken);
+        var connecting = ConnectAsync(flock.Address, address, cancellationToken);
         var (udp, answer) = await HelloAsync(flock, address, isAlone: false, cancellationToken);
         var tcp = await connecting;
         // The one answer went to TCP, which does not tell a firewall from a missing machine.
@@ -92,13 +92,14 @@ internal static class FlockProbe
         }
     }
 
-    private static async Task<ProbeOutcome> ConnectAsync(NetAddress address, CancellationToken cancellationToken)
+    private static async Task<ProbeOutcome> ConnectAsync(NetAddress own, NetAddress address, CancellationToken cancellationToken)
     {
         using var socket = new Socket(address.Family, SocketType.Stream, ProtocolType.Tcp);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         patience.CancelAfter(Hellos * Patience);
         try
         {
+            socket.Bind(own.WithPort(0).ToEndPoint());
             await socket.ConnectAsync(address.ToEndPoint(), patience.Token);
             return ProbeOutcome.Answer;
         }

@@ -35,6 +35,8 @@ internal static class Doctor
                 "Wait that long: the more often it was evicted of late, the longer, and a restart begins a long wait anew. "
                 + "If it takes longer than that, or happens again, datagrams are lost on their way to it or from it: look at its cable and switch port, its firewall, and its load.");
         }
+        if (OfRelease(standing) is { } released)
+            yield return released;
         foreach (var problem in standing.NotWritten)
             yield return new("not-written", true, problem, "Make room on that disk ('df'), or mend what is named; it is tried again every few seconds. Until then this node can't take new keys or vote.");
         foreach (var disowned in FormerOperator.Of(standing.Disowned))
@@ -63,7 +65,7 @@ internal static class Doctor
         }
         if (standing.Unread.FirstOrDefault(source => IsRecent(source, standing) && source.Why == RejectReason.Version) is { Count: > 0 } other)
             yield return OtherVersion(other.From);
-        if (standing.Ranges.Count == 0 && standing.Contacts.Count == 0)
+        if (standing.Ranges is [] or [{ Count: 1 }] && standing.Contacts.Count == 0)
             yield return new("no-range", true, "This node looks nowhere for others; it only hears those that find it.", "Give fulcrum a --range or a --contact.");
         if (isKeptOut)
             yield break;
@@ -103,8 +105,13 @@ internal static class Doctor
     public static Finding? OfShutOut(KeyReport keys, NodeFacts node) => keys.ShutOut.FirstOrDefault(it => it.Id == node.Id) is { } order
         ? new("shut-out", true,
             $"The operator has {(order.IsRevoked ? "revoked" : "shut out")} this node, by order {Number(order)}: no member takes anything from it any more, and what it shows of them is old.",
-            $"If that was meant, switch it off. If not, on a member: 'crux node approve {node.Id}'.")
+            $"If that was meant, switch it off. If not, on a member: 'crux node approve {node.Id}'; where the secret was replaced since, this node needs the new flock file too, and a restart.")
         : null;
+
+    private static Finding? OfRelease(FlockStanding standing) => standing.Sealing.AbsorbedInto == 0 ? null
+        : new("released", true, $"This flock is to go into {standing.Sealing.AbsorbedInto}. Until it has, it takes in no new node, and no order about whom to trust.",
+            "'crux doctor ADDRESS' with an address of that flock makes them meet. 'crux flock seal --expect N' takes the order back. "
+            + "A node whose companions have gone elsewhere since needs an empty state directory.");
 
     /// <summary>The node that was at an address when it was last in view, where it was shut out and nobody else is there now; null otherwise.</summary>
     public static ShutOutNode? WhoWasShutOut(NetAddress address, GroupSnapshot view, KeyReport keys, Func<NodeId, (string Name, NetAddress Address)?> lastHeardOf) =>
@@ -221,6 +228,8 @@ internal static class Doctor
         // Who was cut off has evicted the others, and they are well.
         if (standing.Evicted is { } itself)
             return new("evicted", true, $"{address} belongs to this flock and answers. {itself}", "See 'crux doctor' without an address.");
+        if (OfRelease(standing) is { } released)
+            return released with { What = $"{address} answers. {released.What}", Remedy = "If it is of that flock, they have met now. Else 'crux flock seal --expect N' takes the order back." };
         if (missing is not null)
         {
             return new("returning", true, $"{address} was {missing.Name}, which left the view. It answers again, and is not a member yet.",
@@ -229,7 +238,7 @@ internal static class Doctor
         }
         return isInRange
             ? new("joining", true, $"{address} belongs to this flock, answers, and is not a member yet.", "It joins in a moment; if it does not, it waits out an eviction, or for approval, or was denied: 'crux doctor' there says which. See 'crux node list', then 'crux node approve NODE'.")
-            : new("out-of-range", true, $"{address} belongs to this flock and lies outside of where this node looks ({Places(standing)}).", "Start fulcrum with a --range that holds it, or with it as a --contact. Having been asked now, they will join for this time.");
+            : new("out-of-range", true, $"{address} belongs to this flock and lies outside of where this node looks ({Places(standing)}).", "Start fulcrum with it as a --contact, or all nodes with a --range that holds it. Having been asked now, they will join for this time.");
     }
 
     private static Finding Foreign(NetAddress address, Machines.Flock.Authority.ForeignSighting stranger, NodeFacts node, FlockStanding standing)
