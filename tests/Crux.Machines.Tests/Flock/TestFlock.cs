@@ -211,7 +211,7 @@ internal sealed class TestFlock(ulong seed)
         while (_wire.TryPeek(out var datagram, out var due) && due.At <= Now.Ticks)
         {
             _wire.Dequeue();
-            if (Nodes.FindLast(node => node.Address == datagram.To && !node.IsDead) is not { IsFrozen: false, IsDeaf: false } receiver)
+            if (LivingAt(datagram.To) is not { IsFrozen: false, IsDeaf: false } receiver)
                 continue;
             Delivered++;
             receiver.Machine.Receive(Now, datagram.From, datagram.Bytes, receiver.Outbox);
@@ -230,6 +230,17 @@ internal sealed class TestFlock(ulong seed)
                 throw new InvalidOperationException($"{node.Self.Name} would tick for ever at {Now}.");
             Flush(node);
         }
+    }
+
+    // Of several, the last that was started.
+    private TestNode? LivingAt(NetAddress address)
+    {
+        for (var i = Nodes.Count - 1; i >= 0; i--)
+        {
+            if (Nodes[i].Address == address && !Nodes[i].IsDead)
+                return Nodes[i];
+        }
+        return null;
     }
 
     private static FlockMemory CopyOf(FlockMemory disk)
@@ -263,8 +274,7 @@ internal sealed class TestFlock(ulong seed)
         {
             var bytes = node.Outbox.BytesOf(datagram).ToArray();
             Sniffer?.Invoke(node, datagram.To, bytes);
-            var to = datagram.To;
-            if (Filter?.Invoke(node, to, bytes) == false || _random.NextDouble() < Loss || Nodes.FindLast(other => other.Address == to && !other.IsDead) is not { } receiver || receiver.Island != node.Island)
+            if (Filter?.Invoke(node, datagram.To, bytes) == false || _random.NextDouble() < Loss || LivingAt(datagram.To) is not { } receiver || receiver.Island != node.Island)
                 continue;
             Put(new Datagram(node.Address, datagram.To, bytes), TimeSpan.FromMicroseconds(200 + (_random.NextDouble() * 800)));
         }

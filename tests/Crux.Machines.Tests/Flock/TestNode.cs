@@ -13,7 +13,8 @@ internal sealed class TestNode(FlockMachine machine, FlockSelf self)
 
     public NetAddress Address => Self.Address;
 
-    public NodeId Id => Self.Id;
+    // Kept: it is a hash, and stories look at it a hundred times in a virtual second.
+    public NodeId Id { get; } = self.Id;
 
     public FlockOutbox Outbox { get; } = new();
 

@@ -58,6 +58,7 @@ public sealed class KeyChaosStories
         private readonly SortedSet<int> _strangers = [];
         private readonly SortedSet<int> _revoked = [];
         private readonly Dictionary<int, byte[]> _files = [];
+        private readonly Dictionary<int, NodeId> _ids = [];
         private byte[] _secret = [.. Enumerable.Repeat((byte)7, 32)];
         private bool _approves;
         private bool _isSealed;
@@ -331,7 +332,7 @@ public sealed class KeyChaosStories
 
         private void Say(string what) => _lines.Add($"{_flock.Now} {what}");
 
-        private NodeId IdOf(int host) => NodeId.FromPublicKey(_flock.Signers.For((ulong)host).PublicKey.Span);
+        private NodeId IdOf(int host) => _ids.TryGetValue(host, out var id) ? id : _ids[host] = NodeId.FromPublicKey(_flock.Signers.For((ulong)host).PublicKey.Span);
 
         private static int HostOf(TestNode node) => TestFlock.HostOf(node.Address);
     }
