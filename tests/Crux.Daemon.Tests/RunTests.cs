@@ -24,6 +24,16 @@ public sealed class RunTests : IDisposable
         Assert.False(File.Exists(Path.Combine(_files.Directory, "1.sock")));
     }
 
+    [Fact]
+    public async Task A_node_that_ends_by_itself_says_why()
+    {
+        await using var fulcrum = FulcrumProcess.Start(_files.Directory, _files.Flags("run", 1));
+        await fulcrum.Says("serves on");
+        File.Delete(Path.Combine(_files.Directory, "1.sock"));
+        Assert.Equal(1, await fulcrum.Exit());
+        Assert.Contains("The node can't go on: The socket ", fulcrum.Output, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("Step socket is done")]
     [InlineData("looks for its flock")]

@@ -56,10 +56,13 @@ internal static class RunCommand
         reporter.Ready(node);
         await using (new Watchdog(node, reporter))
             await Task.WhenAny(node.Completion, Task.Delay(Timeout.InfiniteTimeSpan, asked));
+        // Before the stop, which may hang on what broke.
+        if (node.Completion.Exception?.InnerException is { } cause)
+            reporter.Failed(cause);
         reporter.Stopping();
         await node.StopAsync(CancellationToken.None);
         reporter.Stopped();
-        // The node ended by itself only where an invariant broke or its address or socket was lost; its own log says which.
+        // The node ended by itself only where an invariant broke or its address or socket was lost.
         return node.Completion.IsFaulted ? ExitCode.Broken : ExitCode.Ok;
     }
 }

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Crux.Node;
+using Crux.Node.Confab;
 using Microsoft.Extensions.Hosting.Systemd;
 using Microsoft.Extensions.Logging;
 
@@ -24,6 +25,9 @@ internal sealed partial class RunReporter(ILogger logger, ISystemdNotifier syste
     public void Alive() => Tell(new ServiceState("WATCHDOG=1"));
 
     public void Hangs() => LogHangs();
+
+    // What the machine did to the node is no defect, and needs no stack trace.
+    public void Failed(Exception cause) => LogFailed(cause is ConfabException or IOException ? null : cause, cause.Message);
 
     public void Stopping()
     {
@@ -64,4 +68,7 @@ internal sealed partial class RunReporter(ILogger logger, ISystemdNotifier syste
 
     [LoggerMessage(EventId = 5106, Level = LogLevel.Warning, Message = "systemd could not be told {State}: {Why}")]
     private partial void LogUntold(ServiceState state, string why);
+
+    [LoggerMessage(EventId = 5107, Level = LogLevel.Critical, Message = "The node can't go on: {Why}")]
+    private partial void LogFailed(Exception? defect, string why);
 }
