@@ -45,7 +45,7 @@ public sealed class CompletionTests
         var asked = new ProcessStartInfo("bash");
         foreach (var word in new[] { "--noprofile", "--norc", "-c", Script, "bash", typed })
             asked.ArgumentList.Add(word);
-        asked.Environment["PATH"] = $"{AppContext.BaseDirectory}:{Environment.GetEnvironmentVariable("PATH")}";
+        asked.Environment["PATH"] = $"{Path.GetDirectoryName(ProcessRun.Crux)}:{Environment.GetEnvironmentVariable("PATH")}";
         if (socket is not null)
             asked.Environment[NodeSocket.Variable] = socket;
         var run = await ProcessRun.OfAsync(asked);

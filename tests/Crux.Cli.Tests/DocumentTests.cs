@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.RegularExpressions;
@@ -120,7 +121,7 @@ public sealed partial class DocumentTests
     public void The_documented_exit_codes_are_the_constants()
     {
         var constants = typeof(ExitCode).GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => ((int)field.GetRawConstantValue()!, field.Name)).Order();
-        var documented = ExitRow.Matches(Text).Select(match => (int.Parse(match.Groups["code"].Value, System.Globalization.CultureInfo.InvariantCulture), match.Groups["name"].Value)).Order();
+        var documented = ExitRow.Matches(Text).Select(match => (int.Parse(match.Groups["code"].Value, CultureInfo.InvariantCulture), match.Groups["name"].Value)).Order();
         Assert.Equal(constants, documented);
     }
 

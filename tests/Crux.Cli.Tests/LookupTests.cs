@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Crux.Protos;
 
 namespace Crux.Cli.Tests;
@@ -39,7 +40,7 @@ public sealed class LookupTests
         Assert.Equal(1, offers[0].GetProperty("rank").GetInt32());
         Assert.Equal("sameRack", offers[0].GetProperty("proximity").GetString());
         Assert.False(offers[2].GetProperty("offered").GetBoolean());
-        Assert.Equal(System.Text.Json.JsonValueKind.Null, offers[2].GetProperty("rank").ValueKind);
+        Assert.Equal(JsonValueKind.Null, offers[2].GetProperty("rank").ValueKind);
     }
 
     [Fact]

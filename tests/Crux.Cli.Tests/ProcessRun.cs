@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Crux.System.Tests.Lab;
 
 namespace Crux.Cli.Tests;
 
@@ -25,5 +26,5 @@ internal static class ProcessRun
     }
 
     /// <summary>The built command itself.</summary>
-    public static string Crux => Path.Combine(AppContext.BaseDirectory, "crux");
+    public static string Crux => Programs.CruxCli;
 }

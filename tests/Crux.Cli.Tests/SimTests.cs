@@ -76,7 +76,8 @@ public sealed class SimTests
     public async Task A_scenario_comes_through_a_pipe_too()
     {
         var start = new ProcessStartInfo("bash");
-        string[] arguments = ["-c", "\"$0\" sim run <(echo '{ \"nodes\": 3 }') --seeds 1000 --json", ProcessRun.Crux];
+        // So many seeds that the process would begin anew, and find the pipe empty.
+        string[] arguments = ["-c", "\"$0\" sim run <(echo '{ \"nodes\": 3, \"start\": \"settled\", \"runOn\": \"0s\" }') --seeds 1000 --json", ProcessRun.Crux];
         foreach (var argument in arguments)
             start.ArgumentList.Add(argument);
         var run = await ProcessRun.OfAsync(start);

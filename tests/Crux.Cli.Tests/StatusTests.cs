@@ -43,7 +43,7 @@ public sealed class StatusTests
         Assert.Equal("node2", run.Json.GetProperty("leader").GetProperty("name").GetString());
         Assert.Equal("2a5c71d900000abc", run.Json.GetProperty("token").GetProperty("lineage").GetString());
         Assert.Equal("fenced", run.Json.GetProperty("leader").GetProperty("grade").GetString());
-        Assert.Equal(System.Text.Json.JsonValueKind.Null, run.Json.GetProperty("leader").GetProperty("leaseLeftSeconds").ValueKind);
+        Assert.Equal(JsonValueKind.Null, run.Json.GetProperty("leader").GetProperty("leaseLeftSeconds").ValueKind);
         Assert.Empty(run.Json.GetProperty("leader").GetProperty("voters").EnumerateArray());
         Assert.Equal("ready", run.Json.GetProperty("steward").GetString());
         Assert.Empty(run.Json.GetProperty("warnings").EnumerateArray());
@@ -81,7 +81,7 @@ public sealed class StatusTests
         Assert.Contains("leader    none\n", run.Out, StringComparison.Ordinal);
         Assert.Contains("! There is no leader. See 'crux leader'.\n", run.Out, StringComparison.Ordinal);
         Assert.Contains("! The view has not settled yet. See 'crux watch'.\n", run.Out, StringComparison.Ordinal);
-        Assert.Equal(System.Text.Json.JsonValueKind.Null, (await node.RunAsync("status", "--json")).Json.GetProperty("leader").ValueKind);
+        Assert.Equal(JsonValueKind.Null, (await node.RunAsync("status", "--json")).Json.GetProperty("leader").ValueKind);
     }
 
     [Fact]

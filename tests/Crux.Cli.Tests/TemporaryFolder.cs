@@ -5,7 +5,7 @@ internal sealed class TemporaryFolder : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("crux-").FullName;
 
-    public string At(string name) => System.IO.Path.Combine(Path, name);
+    public string At(string name) => global::System.IO.Path.Combine(Path, name);
 
     public void Dispose() => Directory.Delete(Path, recursive: true);
 }

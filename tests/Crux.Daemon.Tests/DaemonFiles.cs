@@ -11,7 +11,7 @@ internal sealed class DaemonFiles : IDisposable
 
     public DaemonFiles()
     {
-        Directory = System.IO.Directory.CreateTempSubdirectory("fulcrum").FullName;
+        Directory = global::System.IO.Directory.CreateTempSubdirectory("fulcrum").FullName;
         FlockFilePath = Path.Combine(Directory, "mill.flock");
         using var key = OperatorKey.Create();
         FlockFile.Create(key.PublicKey).Write(FlockFilePath);
@@ -29,5 +29,5 @@ internal sealed class DaemonFiles : IDisposable
         "--range", new AddressRange(_base, 29).ToString(), "--name", $"node{number}", "--state", Path.Combine(keptIn, $"state{number}"), "--socket", Path.Combine(keptIn, $"{number}.sock"),
     ];
 
-    public void Dispose() => System.IO.Directory.Delete(Directory, recursive: true);
+    public void Dispose() => global::System.IO.Directory.Delete(Directory, recursive: true);
 }

@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Text;
+using Crux.System.Tests.Lab;
 
 namespace Crux.Daemon.Tests;
 
@@ -30,7 +32,7 @@ internal sealed class FulcrumProcess : IAsyncDisposable
     /// <summary>Its threads by name, each with its nice value.</summary>
     public IReadOnlyList<(string Name, int Nice)> Threads => [.. Directory.GetDirectories($"/proc/{_process.Id}/task").SelectMany(ReadThread)];
 
-    private static string Program => Path.Combine(AppContext.BaseDirectory, "fulcrum");
+    private static string Program => Programs.Fulcrum;
 
     public static FulcrumProcess Start(string directory, IEnumerable<string> arguments, params (string Key, string Value)[] environment) =>
         Start(Program, directory, arguments, environment);
@@ -53,7 +55,7 @@ internal sealed class FulcrumProcess : IAsyncDisposable
         {
             var stat = File.ReadAllText(Path.Combine(folder, "stat"));
             var nameEnd = stat.LastIndexOf(')');
-            return [(stat[(stat.IndexOf('(', StringComparison.Ordinal) + 1)..nameEnd], int.Parse(stat[(nameEnd + 2)..].Split(' ')[16], System.Globalization.CultureInfo.InvariantCulture))];
+            return [(stat[(stat.IndexOf('(', StringComparison.Ordinal) + 1)..nameEnd], int.Parse(stat[(nameEnd + 2)..].Split(' ')[16], CultureInfo.InvariantCulture))];
         }
         catch (IOException)
         {
@@ -106,7 +108,7 @@ internal sealed class FulcrumProcess : IAsyncDisposable
     /// <summary>Sends a signal by name.</summary>
     public void Signal(string name)
     {
-        using var kill = Process.Start("kill", ["-s", name, _process.Id.ToString(System.Globalization.CultureInfo.InvariantCulture)]);
+        using var kill = Process.Start("kill", ["-s", name, _process.Id.ToString(CultureInfo.InvariantCulture)]);
         kill.WaitForExit();
     }
 

@@ -1,6 +1,6 @@
-using System.Text.Json;
 using System.Text.RegularExpressions;
 using Crux.System.Tests.Lab;
+using static Crux.System.Tests.Consultation;
 
 namespace Crux.System.Tests;
 
@@ -127,14 +127,4 @@ public sealed class DoctorSignTests
         var run = node.Host.Start("nft", "sh", ["-c", rules]);
         Assert.True(await run.WaitForExitAsync(LabFlock.Patience, stopping) == 0, run.Story);
     }
-
-    private static Task<TimeSpan> SaysAsync(FulcrumHost node, string address, string code, CancellationToken stopping, TimeSpan? patience = null) => Eventually.HoldsAsync(patience ?? LabFlock.Patience, async () =>
-    {
-        var run = node.Crux(["doctor", .. (address.Length == 0 ? Array.Empty<string>() : [address]), "--json", "--timeout", "10s"]);
-        await run.WaitForExitAsync(LabFlock.Patience, stopping);
-        if (run.Out.Length == 0)
-            return run.Story;
-        var finding = JsonDocument.Parse(run.Out).RootElement;
-        return finding.TryGetProperty("findings", out var findings) && findings[0].GetProperty("code").GetString() == code ? null : $"{address}: {run.Out}\n{node.Process.Story}";
-    }, stopping);
 }

@@ -64,6 +64,9 @@ internal sealed class FulcrumHost : IDisposable
     /// <summary>What the registry holds as this node knows it; null where it doesn't answer.</summary>
     public Task<ListServicesReply?> ServicesAsync() => AskAsync(o => o.ListServicesAsync(new ListServicesRequest(), deadline: DateTime.UtcNow + AnswerLimit));
 
+    /// <summary>What its doctor finds, at an address or else of the node itself; null where it doesn't answer. Probes take seconds.</summary>
+    public Task<ExamineReply?> ExamineAsync(string address) => AskAsync(o => o.ExamineAsync(new ExamineRequest { Address = address }, deadline: DateTime.UtcNow + (5 * AnswerLimit)));
+
     /// <summary>A line of one's own to its Unix socket.</summary>
     public GrpcChannel Connect() => GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
     {

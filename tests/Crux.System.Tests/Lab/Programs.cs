@@ -10,11 +10,11 @@ internal static class Programs
     /// <summary>A build of fulcrum to take instead of the one beside the tests: what goes onto machines, say.</summary>
     public const string FulcrumVariable = "CRUX_FULCRUM";
 
-    public static string Fulcrum { get; } = Environment.GetEnvironmentVariable(FulcrumVariable) is { Length: > 0 } chosen ? chosen : Installed("src/Crux.Daemon", "fulcrum");
+    public static string Fulcrum => Environment.GetEnvironmentVariable(FulcrumVariable) is { Length: > 0 } chosen ? chosen : Installed("src/Crux.Daemon", "fulcrum");
 
-    public static string CruxCli { get; } = Installed("src/Crux.Cli", "crux");
+    public static string CruxCli => Installed("src/Crux.Cli", "crux");
 
-    public static string Load { get; } = Installed("tests/Crux.System.Load", "Crux.System.Load");
+    public static string Load => Installed("tests/Crux.System.Load", "Crux.System.Load");
 
     /// <summary>The path of a project's executable.</summary>
     /// <exception cref="FileNotFoundException">It isn't built; the message says how to.</exception>
