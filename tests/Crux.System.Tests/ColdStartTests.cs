@@ -42,7 +42,14 @@ public sealed class ColdStartTests
     public async Task Machines_of_ipv6_alone_find_each_other_and_answer_a_call_with_nothing_configured()
     {
         var stopping = TestContext.Current.CancellationToken;
-        await using var flock = await LabFlock.StartAsync(3, stopping, NetLab.PrefixLengthV6);
+        await using var flock = await LabFlock.CreateAsync(3, stopping, NetLab.PrefixLengthV6);
+        // One has a temporary address too, which its kernel prefers.
+        var privacy = flock.Nodes[0].Host.Start("privacy", "sh", ["-c", "cd /proc/sys/net/ipv6/conf/eth0 && echo 0 >accept_dad && echo 2 >use_tempaddr "
+            + "&& ip addr change fd00:77::1/64 dev eth0 nodad mngtmpaddr && ip -6 route add default via fd00:77::ffff && ip -6 addr show temporary | grep -q inet6"]);
+        Assert.True(await privacy.WaitForExitAsync(LabFlock.Patience, stopping) == 0, privacy.Story);
+        foreach (var node in flock.Nodes)
+            node.Start();
+        await flock.WhenWholeAsync(flock.Nodes, LabFlock.Patience, stopping);
         var server = new LoadServer(flock.Nodes[0], "galumph2_3");
         var caller = new LoadCaller(flock.Nodes[2], "galumph2");
         await LabFlock.WhenListedAsync(flock.Nodes, [server], LabFlock.Patience, stopping);

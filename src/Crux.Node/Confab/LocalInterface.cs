@@ -13,6 +13,9 @@ public readonly record struct LocalInterface(string Interface, NetAddress Addres
 {
     private const string Interfaces = "/sys/class/net";
 
+    // IPV6_ADDR_PREFERENCES and IPV6_PREFER_SRC_PUBLIC (RFC 5014), as Linux numbers them.
+    private const int AddressPreferences = 72, PreferPublic = 2;
+
     // Addresses for documentation: nobody has them, so they lie beyond the default route (RFC 5737, RFC 3849).
     private static readonly IPAddress FarAway = IPAddress.Parse("192.0.2.1"), FarAwayV6 = IPAddress.Parse("2001:db8::1");
 
@@ -55,6 +58,9 @@ public readonly record struct LocalInterface(string Interface, NetAddress Addres
         try
         {
             using var socket = new Socket(far.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            // A temporary address (RFC 8981) is nobody's contact, and is gone in a week.
+            if (far.AddressFamily == AddressFamily.InterNetworkV6)
+                socket.SetRawSocketOption((int)SocketOptionLevel.IPv6, AddressPreferences, BitConverter.GetBytes(PreferPublic));
             socket.Connect(far, 9);
             return NetAddress.From((IPEndPoint)socket.LocalEndPoint!).WithPort(0);
         }
