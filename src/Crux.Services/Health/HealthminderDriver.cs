@@ -36,6 +36,7 @@ public sealed class HealthminderDriver : IAsyncDisposable
     private readonly HealthKeeper? _keeper;
     private readonly IGroupView _view;
     private readonly MonotonicClock _clock;
+    private readonly CautiousDate _date;
     private readonly MachineLoop _loop;
     private Task _following = Task.CompletedTask;
     private Instant _forgetDue, _missDue = Instant.Never;
@@ -56,6 +57,8 @@ public sealed class HealthminderDriver : IAsyncDisposable
         (_view, _clock) = (view, clock);
         _machine = new HealthminderMachine(NewEdition(), view.Current.Group, options);
         _reporter = new HealthminderReporter(loggers, () => _machine.Count, () => _machine.ChangeCount);
+        // After that long, what came before a jump is too old by either clock.
+        _date = new CautiousDate(clock, options.Retention);
         _forgetDue = clock.Now() + ForgetPeriod;
         _loop = new MachineLoop(clock, Tick, () => Instant.Min(_forgetDue, _missDue));
         _link = new HealthminderLink(view, peers, clock, _reporter, this);
@@ -226,7 +229,7 @@ public sealed class HealthminderDriver : IAsyncDisposable
         if (_journal is null)
             return;
         var isKept = KeptBook.TryRead(_journal, _machine);
-        _machine.Forget(NowUnixMs);
+        _machine.Forget(_date.ReadUnixMs());
         if (isKept || _journal.Problem is not null)
             _reporter.Remembers(_machine.Count, _journal.Problem);
         _keeper!.Start(hasBegun: isKept);
@@ -307,7 +310,7 @@ public sealed class HealthminderDriver : IAsyncDisposable
         if (now < _forgetDue)
             return;
         _forgetDue = now + ForgetPeriod;
-        _machine.Forget(NowUnixMs);
+        _machine.Forget(_date.ReadUnixMs());
         _reporter.Unrecorded(_machine.Unrecorded);
     }
 
