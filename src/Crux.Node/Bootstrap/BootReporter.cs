@@ -41,6 +41,13 @@ internal sealed partial class BootReporter(ILogger logger, OperatorEvents events
         events.Publish("boot", what);
     }
 
+    /// <summary>Such a file can't be written for now.</summary>
+    public void NotWritten(string why)
+    {
+        LogNotWritten(why);
+        events.Publish("alarm", why);
+    }
+
     [LoggerMessage(EventId = 4101, Level = LogLevel.Information, Message = "Step {Step} waits for {Condition}.")]
     private partial void LogWaiting(string step, string condition);
 
@@ -55,4 +62,7 @@ internal sealed partial class BootReporter(ILogger logger, OperatorEvents events
 
     [LoggerMessage(EventId = 4105, Level = LogLevel.Warning, Message = "{What}")]
     private partial void LogDamaged(string what);
+
+    [LoggerMessage(EventId = 4106, Level = LogLevel.Error, Message = "{Why}")]
+    private partial void LogNotWritten(string why);
 }

@@ -33,8 +33,8 @@ internal sealed class NodeParts : IAsyncDisposable
     private readonly AddressWatch _addressWatch;
     private readonly SocketWatch _socketWatch;
     private bool _servicesStopped;
-    private Task _following = Task.CompletedTask;
-    private Task _heeding = Task.CompletedTask;
+    private Task[] _heeding = [];
+    private Task _watchingOver = Task.CompletedTask;
     private Task _watchingAddress = Task.CompletedTask;
     private Task _watchingSocket = Task.CompletedTask;
 
@@ -73,7 +73,10 @@ internal sealed class NodeParts : IAsyncDisposable
             _audit.Note(order);
         Trust = new TrustDriver(memory.Store, memory.Rules, memory.Lineage, memory.Orders, identity.Signer, _desk, _channels, flock, board, clock, loggers);
         _generations = new KeyGenerations(
-            clock.Time, options.KeyPeriod, memory.Keys, book => KeepKeys(options, book), () => Reeve.Current.Steward == StewardPhase.Ready);
+            clock.Time, options.KeyPeriod, memory.Keys, book => KeepKeys(options, book), () => Reeve.Current.Steward == StewardPhase.Ready)
+        {
+            Stuck = new BootReporter(loggers.CreateLogger(BootReporter.Category), events).NotWritten,
+        };
         _banned = new BannedKeys(board, flock, _generations);
         _addressWatch = new AddressWatch(flock.Address, options, () => flock.Current, network, clock, new AddressReporter(loggers.CreateLogger(AddressReporter.Category), events));
         _socketWatch = new SocketWatch(Path.GetFullPath(options.Socket), clock.Time, loggers.CreateLogger(BootReporter.Category), events);
@@ -148,13 +151,15 @@ internal sealed class NodeParts : IAsyncDisposable
     {
         Trust.Start();
         var news = _core.News;
-        _heeding = Task.WhenAll(
+        _heeding =
+        [
             HeedAsync(news.ToObey, ObeyAsync),
             // A newcomer may have a hundred orders by now, each a flush of the disk: the servers don't wait for that.
             Task.Run(() => HeedAsync(news.ToRecord, RecordAsync), CancellationToken.None),
             HeedAsync(news.Alarms, AlarmAsync),
-            _banned.RunAsync(_stopping.Token));
-        _following = FollowViewAsync();
+            _banned.RunAsync(_stopping.Token),
+            FollowViewAsync(),
+        ];
         _watchingAddress = _addressWatch.RunAsync(_stopping.Token);
         _watchingSocket = _socketWatch.RunAsync(_closing.Token);
         _generations.Start();
@@ -195,8 +200,8 @@ internal sealed class NodeParts : IAsyncDisposable
         await Task.WhenAll(_stopping.CancelAsync(), _closing.CancelAsync());
         await Flock.DisposeAsync();
         await StopServicesAsync();
-        await Task.WhenAll(_following, _heeding);
-        // Whoever watches over the node has heard of a lost address or socket.
+        // Whoever watches over the node has heard of what ended it, and of a lost address or socket; of nothing that broke while it stopped.
+        await Task.WhenAll(_heeding).ConfigureAwait(_watchingOver.IsFaulted ? ConfigureAwaitOptions.SuppressThrowing : ConfigureAwaitOptions.None);
         await Task.WhenAll(_watchingAddress, _watchingSocket).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _channels.Dispose();
         await Task.WhenAll(Peers.DisposeAsync().AsTask(), Local.DisposeAsync().AsTask());
@@ -206,8 +211,15 @@ internal sealed class NodeParts : IAsyncDisposable
     }
 
     /// <summary>Ends as soon as one of the loops does; faulted where an invariant broke or the node's address or socket was lost. Call once all have started.</summary>
-    public async Task WatchOverAsync() =>
-        await await Task.WhenAny(Flock.Completion, Heartbeater.Completion, Reeve.Completion, Steward.Completion, Healthminder.Completion, Trust.Completion, _watchingAddress, _watchingSocket);
+    public Task WatchOverAsync() => _watchingOver = Task.WhenAny(
+        Flock.Completion, Heartbeater.Completion, Reeve.Completion, Steward.Completion, Healthminder.Completion, Trust.Completion, _watchingAddress, _watchingSocket, WatchHeedingAsync()).Unwrap();
+
+    // Some end in good order when the flock breaks, and must not come before its fault.
+    private async Task WatchHeedingAsync()
+    {
+        await foreach (var ended in Task.WhenEach(_heeding))
+            await ended;
+    }
 
     private void KeepKeys(CruxNodeOptions options, KeyBook book)
     {

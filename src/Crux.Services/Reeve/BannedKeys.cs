@@ -31,17 +31,8 @@ public sealed class BannedKeys(RuleBoard rules, IGroupView view, KeyGenerations 
         // Each that is new, whatever its revision: those go back where other rules have won, or another flock.
         var before = _obeyed;
         _obeyed = [.. inForce.Set.Bans.Where(ban => ban.Node == view.Current.Self)];
+        // A ban for one endpoint voids no key for another: those count on, and their streams are not ended by their successors.
         foreach (var bans in _obeyed.Except(before).GroupBy(ban => ban.Service))
-        {
-            try
-            {
-                // A ban for one endpoint voids no key for another: those count on, and their streams are not ended by their successors.
-                generations.Turn(bans.Key, atOnce: bans.Any(ban => ban.To.Length == 0));
-            }
-            catch (IOException)
-            {
-                // Told of elsewhere. The keys are void wherever they are shown; new ones come with the next turn or restart.
-            }
-        }
+            generations.Owe(bans.Key, atOnce: bans.Any(ban => ban.To.Length == 0));
     }
 }

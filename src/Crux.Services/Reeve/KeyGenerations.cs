@@ -18,6 +18,9 @@ public sealed class KeyGenerations : IDisposable
     /// <summary>Where turning must wait (no steward could spread the new keys), it is looked again after this.</summary>
     public static readonly TimeSpan Recheck = TimeSpan.FromMinutes(1);
 
+    /// <summary>Time between two tries of a turn that is owed.</summary>
+    public static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(5);
+
     // Nodes that started together must not turn together: a tenth of the period earlier or later.
     private const double Spread = 0.1;
 
@@ -27,7 +30,11 @@ public sealed class KeyGenerations : IDisposable
     private readonly Action<KeyBook> _keep;
     private readonly Func<bool> _mayTurn;
     private readonly ITimer _timer;
+    private readonly ITimer _retry;
     private readonly Latest<KeyBook> _book;
+    // By service, whether at once. Only an operator's bans add to it.
+    private readonly Dictionary<string, bool> _owed = [];
+    private volatile string? _notKept;
 
     /// <param name="time">For the schedule.</param>
     /// <param name="period">Time between two turns of all; infinite for none.</param>
@@ -41,6 +48,7 @@ public sealed class KeyGenerations : IDisposable
         if (remembered is null)
             KeepFirst();
         _timer = time.CreateTimer(_ => TurnIfDue(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _retry = time.CreateTimer(_ => TurnOwed(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Generations that nobody turns and nothing remembers: for hosts without a disk of their own.</summary>
@@ -51,6 +59,12 @@ public sealed class KeyGenerations : IDisposable
 
     /// <summary>Whose keys they are.</summary>
     public SignedNames SignedFor { get; } = new();
+
+    /// <summary>Why a turn that is due or owed has to wait for the disk, in a sentence; null where none does.</summary>
+    public string? NotKept => _notKept;
+
+    /// <summary>Hears of <see cref="NotKept"/> when it begins.</summary>
+    public Action<string>? Stuck { get; init; }
 
     /// <summary>Begins to keep the schedule.</summary>
     public void Start()
@@ -85,16 +99,29 @@ public sealed class KeyGenerations : IDisposable
                     _time.GetUtcNow().ToUnixTimeMilliseconds())
                 : book with { Named = book.Named.SetItem(service, Next(book.Of(service))) };
             _keep(next);
+            _notKept = null;
             _book.Publish(next);
             return next.Of(service);
         }
+    }
+
+    /// <summary>As <see cref="Turn"/>: now, or else as soon as the disk takes it.</summary>
+    public void Owe(string service, bool atOnce)
+    {
+        lock (_gate)
+            _owed[service] = atOnce || _owed.GetValueOrDefault(service);
+        TurnOwed();
     }
 
     /// <summary>The book now, and after every turn. A slow reader skips to the newest.</summary>
     public IAsyncEnumerable<KeyBook> WatchAsync(CancellationToken cancellationToken) => _book.WatchAsync(cancellationToken);
 
     /// <inheritdoc/>
-    public void Dispose() => _timer.Dispose();
+    public void Dispose()
+    {
+        _timer.Dispose();
+        _retry.Dispose();
+    }
 
     private static bool TurnsAll(KeyBook book, string service) => service.Length == 0 || (book.Named.Count >= MaxNamed && !book.Named.ContainsKey(service));
 
@@ -112,20 +139,40 @@ public sealed class KeyGenerations : IDisposable
 
     private void TurnIfDue()
     {
-        if (!_mayTurn())
+        lock (_gate)
+            Schedule(_mayTurn() && TryTurn("", atOnce: false) ? _period * (1 - Spread + (2 * Spread * Random.Shared.NextDouble())) : Recheck);
+    }
+
+    private void TurnOwed()
+    {
+        lock (_gate)
         {
-            Schedule(Recheck);
-            return;
+            foreach (var (service, atOnce) in _owed)
+            {
+                if (!TryTurn(service, atOnce))
+                {
+                    _retry.Change(RetryPeriod, Timeout.InfiniteTimeSpan);
+                    return;
+                }
+                _owed.Remove(service);
+            }
         }
+    }
+
+    private bool TryTurn(string service, bool atOnce)
+    {
         try
         {
-            Turn("", atOnce: false);
-            Schedule(_period * (1 - Spread + (2 * Spread * Random.Shared.NextDouble())));
+            Turn(service, atOnce);
+            return true;
         }
-        catch (IOException)
+        catch (IOException refused)
         {
-            // A disk that refuses is told of elsewhere; the keys that count now go on counting.
-            Schedule(Recheck);
+            var why = $"Processes of this node get no new keys, for that can't be written down: {refused.Message.TrimEnd('.')}.";
+            if (_notKept is null)
+                Stuck?.Invoke(why);
+            _notKept = why;
+            return false;
         }
     }
 

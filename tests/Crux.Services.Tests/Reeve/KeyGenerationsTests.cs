@@ -136,5 +136,33 @@ public sealed class KeyGenerationsTests
         Assert.Equal(before, generations.Current);
     }
 
+    /// <summary>A service whose keys were revoked while its disk was full stayed without new ones for a day.</summary>
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_turn_that_is_owed_or_due_is_told_of_while_the_disk_refuses_and_made_when_it_no_longer_does(bool isOwed)
+    {
+        var (isFull, told) = (true, new List<string>());
+        using var generations = new KeyGenerations(
+            _time, Day, KeyBook.New(_time.GetUtcNow()), book => _kept.Add(isFull ? throw new IOException("the disk is full") : book), () => true) { Stuck = told.Add };
+        var before = generations.Current.Others.Number;
+        if (isOwed)
+        {
+            generations.Owe("web", atOnce: true);
+            generations.Owe("web", atOnce: false);
+        }
+        else
+        {
+            generations.Start();
+        }
+        for (var hour = 0; hour < 30; hour++)
+            _time.Advance(TimeSpan.FromHours(1));
+        Assert.Equal(Assert.Single(told), generations.NotKept);
+
+        isFull = false;
+        for (var time = 0; time < 2; time++)
+            _time.Advance(isOwed ? KeyGenerations.RetryPeriod : KeyGenerations.Recheck);
+        Assert.Equal(new KeyGeneration(before + 1, isOwed ? before + 1 : before), Assert.Single(_kept).Of("web"));
+        Assert.Null(generations.NotKept);
+    }
+
     private KeyGenerations Open(KeyBook? remembered) => new(_time, Day, remembered, _kept.Add, () => _mayTurn);
 }
