@@ -1,5 +1,5 @@
-using System.Text.Json;
 using Crux.System.Tests.Lab;
+using static Crux.System.Tests.Consultation;
 
 namespace Crux.System.Tests;
 
@@ -38,6 +38,11 @@ public sealed class DoctorTests
         await SaysAsync(asker, "10.77.0.6", "firewall", stopping);
         await SaysAsync(asker, "10.77.0.8", "firewall", stopping);
         await SaysAsync(asker, "10.77.0.99", "no-machine", stopping);
+        // Who is behind a firewall of its own says so unasked.
+        var walled = flock.Nodes[5];
+        Assert.Contains("own firewall stops datagrams", walled.Process.Out + walled.Process.Error, StringComparison.Ordinal);
+        Assert.Contains((await walled.StatusAsync())!.Warnings, warning => warning.Contains("own firewall", StringComparison.Ordinal));
+        Assert.Equal(["alone", "own-firewall"], (await walled.ExamineAsync(""))!.Findings.Take(2).Select(finding => finding.Code));
         otherSecret.Dispose();
     }
 
@@ -85,14 +90,4 @@ public sealed class DoctorTests
         }, stopping);
         return uuid;
     }
-
-    private static Task<TimeSpan> SaysAsync(FulcrumHost node, string address, string code, CancellationToken stopping) => Eventually.HoldsAsync(LabFlock.Patience, async () =>
-    {
-        var run = node.Crux("doctor", address, "--json", "--timeout", "10s");
-        await run.WaitForExitAsync(LabFlock.Patience, stopping);
-        if (run.Out.Length == 0)
-            return run.Story;
-        var finding = JsonDocument.Parse(run.Out).RootElement;
-        return finding.TryGetProperty("findings", out var findings) && findings[0].GetProperty("code").GetString() == code ? null : $"{address}: {run.Out}\n{node.Process.Story}";
-    }, stopping);
 }

@@ -48,6 +48,9 @@ public sealed class UdpConfab : IConfab
         Volatile.Read(ref _datagramsSent), Volatile.Read(ref _bytesSent), Volatile.Read(ref _datagramsReceived), Volatile.Read(ref _bytesReceived),
         DroppedByKernel(), Volatile.Read(ref _droppedOutbound));
 
+    /// <summary>Hears what the kernel says to each datagram. The owner sets it before it sends.</summary>
+    internal RefusedSends? Refusals { get; set; }
+
     /// <summary>Opens the node's sockets on <paramref name="address"/>; port 0 takes a free one.</summary>
     /// <exception cref="ConfabException">The address is not this machine's, or its port is taken; the message says what to do.</exception>
     public static UdpConfab Open(NetAddress address, IReadOnlyList<AddressRange> neighbourhood)
@@ -80,11 +83,7 @@ public sealed class UdpConfab : IConfab
     /// <inheritdoc/>
     public void Send(NetAddress to, ReadOnlySpan<byte> datagram, Reach reach)
     {
-        var taken = to.IsV4 == Address.IsV4 && (reach == Reach.Proven
-            ? _members.TrySend(to, datagram)
-            // Asked first: a silent neighbourhood fills this socket as a matter of course, and an exception for each would be dear.
-            : _guesses.HasRoom() && _guesses.TrySend(to, datagram));
-        if (!taken)
+        if (to.IsV4 != Address.IsV4 || !TrySend(to, datagram, reach))
         {
             Volatile.Write(ref _droppedOutbound, _droppedOutbound + 1);
             return;
@@ -125,6 +124,16 @@ public sealed class UdpConfab : IConfab
         _members.Dispose();
         _guesses.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    private bool TrySend(NetAddress to, ReadOnlySpan<byte> datagram, Reach reach)
+    {
+        // Asked first: a silent neighbourhood fills that socket as a matter of course, and an exception for each would be dear.
+        if (reach != Reach.Proven && !_guesses.HasRoom())
+            return false;
+        var outcome = (reach == Reach.Proven ? _members : _guesses).Send(to, datagram);
+        Refusals?.Note(to, outcome);
+        return outcome == SocketError.Success;
     }
 
     private long DroppedByKernel()

@@ -59,18 +59,19 @@ internal sealed class UdpLane : IDisposable
     /// <summary>Whether the socket's send buffer has room: half of it, as the kernel counts.</summary>
     public bool HasRoom() => _socket.Poll(0, SelectMode.SelectWrite);
 
-    /// <summary>Sends, or returns false where the kernel won't take the datagram now.</summary>
-    public bool TrySend(NetAddress to, ReadOnlySpan<byte> datagram)
+    /// <summary>Sends, or tells why the kernel won't take the datagram now.</summary>
+    public SocketError Send(NetAddress to, ReadOnlySpan<byte> datagram)
     {
         KernelAddress.Write(_to, to);
         try
         {
-            return _socket.SendTo(datagram, SocketFlags.None, _to) == datagram.Length;
+            _socket.SendTo(datagram, SocketFlags.None, _to);
+            return SocketError.Success;
         }
-        catch (SocketException)
+        catch (SocketException refused)
         {
             // A full buffer, a full neighbour table, no route, a firewall's refusal, a peer's closed port: all of them are "not now" to gossip.
-            return false;
+            return refused.SocketErrorCode;
         }
     }
 

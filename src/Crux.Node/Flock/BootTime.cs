@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Crux.Node.Flock;
 
 /// <summary>
-/// Linux's clock since boot. Unlike the one that .NET reads it goes on while the machine is suspended or its virtual machine saved: who
-/// wakes must know at once that its lease ran out meanwhile.
+/// Linux's clock since boot. Unlike the one that .NET reads it goes on while the machine is suspended: who wakes must know at once that its
+/// lease ran out meanwhile. A hypervisor that pauses the machine may stop this clock too; then only the tokens fence.
 /// </summary>
 /// <remarks>Timers are the system's, which stand still in a suspended machine: what was due fires late after it wakes, and finds the right time.</remarks>
 internal sealed partial class BootTime : TimeProvider

@@ -22,6 +22,9 @@ internal sealed class FlockDisk(FlockStore store, TimeProvider time, FlockReport
     /// <summary>Least time between two such warnings.</summary>
     public static readonly TimeSpan WarningPeriod = TimeSpan.FromMinutes(1);
 
+    /// <summary>A write that takes longer is told of while it lasts: a frozen file system, or one beyond a dead network, gives no error.</summary>
+    public static readonly TimeSpan HungAfter = TimeSpan.FromSeconds(5);
+
     private readonly ConcurrentQueue<(DurableKind Kind, ulong Ticket)> _done = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<DurableKind, string> _stuck = new();
@@ -94,10 +97,7 @@ internal sealed class FlockDisk(FlockStore store, TimeProvider time, FlockReport
         {
             try
             {
-                var began = time.GetTimestamp();
-                store.Write(write.Kind, write.Content.Span);
-                if (write.Kind == DurableKind.Vote)
-                    WarnIfSlow(time.GetElapsedTime(began));
+                await WriteWatchedAsync(write);
                 _stuck.TryRemove(write.Kind, out _);
                 _done.Enqueue((write.Kind, write.Ticket));
                 done();
@@ -118,6 +118,22 @@ internal sealed class FlockDisk(FlockStore store, TimeProvider time, FlockReport
                 return;
             }
         }
+    }
+
+    private async Task WriteWatchedAsync(DurableWrite write)
+    {
+        // Its end waits for a call that is under way, so no sign is put up after the write has taken it down.
+        await using var watch = time.CreateTimer(_ => TellHung(write.Kind), null, HungAfter, Timeout.InfiniteTimeSpan);
+        var began = time.GetTimestamp();
+        store.Write(write.Kind, write.Content.Span);
+        if (write.Kind == DurableKind.Vote)
+            WarnIfSlow(time.GetElapsedTime(began));
+    }
+
+    private void TellHung(DurableKind kind)
+    {
+        _stuck[kind] = $"{store.PathOf(kind)} can't be written: its disk has not answered for over {HungAfter.TotalSeconds:0} s.";
+        reporter.LogDiskHangs(_stuck[kind]);
     }
 
     private void WarnIfSlow(TimeSpan took)

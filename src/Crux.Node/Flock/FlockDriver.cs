@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Crux.Machines.Flock;
 using Crux.Machines.Flock.Durable;
 using Crux.Machines.Flock.Events;
+using Crux.Node.Confab;
 using Crux.Services;
 using Microsoft.Extensions.Logging;
 
@@ -69,6 +70,8 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
         _snapshots = new(_published = machine.Snapshot);
         _reporter = new(loggers, machine.Snapshot.Find(machine.Snapshot.Self)?.Name ?? "", confab, machine.Counters, () => _snapshots.Current);
         _disk = new(store, clock.Time, _reporter, confab.Wake);
+        if (confab is UdpConfab kernel)
+            kernel.Refusals = Refusals = new(clock, machine.Holds, _reporter.Report);
     }
 
     private enum Ending
@@ -92,6 +95,9 @@ public sealed class FlockDriver : IGroupView, IAsyncDisposable
 
     /// <summary>Why the flock evicted this node; null while it is a member, and again once it has proved to be well. Thread-safe.</summary>
     internal string? WhyEvicted => _whyEvicted;
+
+    /// <summary>What the kernel won't send; null where the network is not the kernel's.</summary>
+    internal RefusedSends? Refusals { get; }
 
     /// <summary>What can't be written to this node's disk for now, each in a sentence. Thread-safe.</summary>
     internal IReadOnlyList<string> NotWritten => _disk.Stuck;

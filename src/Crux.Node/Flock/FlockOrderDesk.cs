@@ -44,6 +44,7 @@ internal sealed class FlockOrderDesk(FlockDriver flock) : IOrderDesk
             Evicted = flock.WhyEvicted,
             Condition = machine.ConditionAt(now),
             NotWritten = flock.NotWritten,
+            NotSent = flock.Refusals?.Current,
             Election = machine.Election,
             Disowned = machine.Disowned,
             RosterSequence = orders.LastOrDefault(order => order.Kind == OrderKind.Operators)?.Sequence ?? 0,

@@ -99,6 +99,8 @@ internal sealed partial class FlockReporter : IDisposable
             LogLeaderProvisional(leader);
     }
 
+    public void Report(SendRefusal refusal) => LogNotSent(refusal.Finding.What, refusal.Finding.Remedy);
+
     /// <summary>Tells where this node looks: a contact that was mistyped is found in this line or not at all.</summary>
     public void Started(NodeId node, NetAddress address, IReadOnlyList<AddressRange> ranges, IReadOnlyList<NetAddress> contacts)
     {
@@ -167,6 +169,12 @@ internal sealed partial class FlockReporter : IDisposable
 
     [LoggerMessage(EventId = 1122, Level = LogLevel.Information, Message = "The flock's thread keeps the priority that it has: one was chosen for this process, or it may have no higher one (LimitNICE=-10 in the unit, 'ulimit -e 30'). Where all cores are busy it waits its turn.")]
     public partial void LogNoPrecedence();
+
+    [LoggerMessage(EventId = 1123, Level = LogLevel.Warning, Message = "{What} {Remedy}")]
+    private partial void LogNotSent(string what, string remedy);
+
+    [LoggerMessage(EventId = 1124, Level = LogLevel.Error, Message = "{Problem} This node takes no part in what depends on it, until the disk answers.")]
+    public partial void LogDiskHangs(string problem);
 
     public void Dispose() => _meter.Dispose();
 

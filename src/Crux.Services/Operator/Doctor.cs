@@ -38,7 +38,7 @@ internal static class Doctor
         if (OfRelease(standing) is { } released)
             yield return released;
         foreach (var problem in standing.NotWritten)
-            yield return new("not-written", true, problem, "Make room on that disk ('df'), or mend what is named; it is tried again every few seconds. Until then this node can't take new keys or vote.");
+            yield return new("not-written", true, problem, "Make room on that disk ('df'), or mend what is named ('dmesg'); this node keeps at it. Until then this node can't take new keys or vote.");
         foreach (var disowned in FormerOperator.Of(standing.Disowned))
             yield return disowned;
         // Who is kept out sees nobody vote, and that says nothing of the voters.
@@ -107,6 +107,10 @@ internal static class Doctor
             $"The operator has {(order.IsRevoked ? "revoked" : "shut out")} this node, by order {Number(order)}: no member takes anything from it any more, and what it shows of them is old.",
             $"If that was meant, switch it off. If not, on a member: 'crux node approve {node.Id}'; where the secret was replaced since, this node needs the new flock file too, and a restart.")
         : null;
+
+    /// <summary>What to say where the disk holds up new keys of this node's processes; null without such a problem.</summary>
+    public static Finding? OfUnturnedKeys(string? problem) => problem is null ? null
+        : new("not-written", true, problem, "Make room on that disk ('df'), or mend what is named; it is tried again within a minute. Until then a service whose keys were revoked stays shut out.");
 
     private static Finding? OfRelease(FlockStanding standing) => standing.Sealing.AbsorbedInto == 0 ? null
         : new("released", true, $"This flock is to go into {standing.Sealing.AbsorbedInto}. Until it has, it takes in no new node, and no order about whom to trust.",

@@ -70,6 +70,9 @@ public sealed record FlockStanding(
     /// <summary>What this node could not have on its disk yet, and why: it takes no part in what depends on it.</summary>
     public IReadOnlyList<string> NotWritten { get; init; } = [];
 
+    /// <summary>Why this node's datagrams don't leave its machine; null where they do.</summary>
+    public SendRefusal? NotSent { get; init; }
+
     /// <summary>Of a host that has no flock of its own.</summary>
     public static FlockStanding None { get; } = new(new SealStatus(0, 0, "", 0), [], [], [], 0, 0, new SortedDictionary<string, string>(StringComparer.Ordinal), [], default);
 }

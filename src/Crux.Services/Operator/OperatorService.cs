@@ -1,5 +1,6 @@
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
+using Crux.Services.Reeve;
 using Crux.Services.Trust;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
@@ -25,6 +26,7 @@ internal sealed partial class OperatorService(
     RuleBoard rules,
     HeldUpKeys heldUp,
     IKeyDesk keys,
+    KeyGenerations generations,
     PeerDoor? door = null) : Protos.Operator.OperatorBase
 {
     private const int SecretBytes = 32;
@@ -82,6 +84,8 @@ internal sealed partial class OperatorService(
         reply.Warnings.Add(StandingShape.Warnings(standing, view));
         reply.Warnings.Add(outside is null ? LossyLines.OfBeats(standing, view).Select(sign => $"{sign} See 'crux doctor'.") : []);
         reply.Warnings.Add(LackingRules.Of(rules.Current).Select(lack => $"{lack.What} See 'crux doctor'."));
+        if (generations.NotKept is { } unturned)
+            reply.Warnings.Add($"{unturned} See 'crux doctor'.");
         reply.Warnings.Add(chronicle.Shared.Find().TakeLast(1).Select(shared => $"{shared.Finding.What} See 'crux doctor'."));
         return reply;
     }

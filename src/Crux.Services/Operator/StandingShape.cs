@@ -63,6 +63,8 @@ internal static class StandingShape
             yield return $"{clone.Text} See 'crux doctor'.";
         if (Slowness.Of(standing) is { } slow)
             yield return $"{slow.What} See 'crux doctor'.";
+        if (standing.NotSent is { } refusal)
+            yield return $"{refusal.Finding.What} See 'crux doctor'.";
         foreach (var problem in standing.NotWritten)
             yield return $"{problem} See 'crux doctor'.";
         foreach (var disowned in FormerOperator.Of(standing.Disowned))

@@ -36,9 +36,10 @@ public sealed class FlockDiskTests : IDisposable
     }
 
     [Theory]
-    [InlineData(0.5, 0)]
-    [InlineData(2, 1)]
-    public async Task Votes_that_are_slow_to_write_are_warned_of_once(double seconds, int warnings)
+    [InlineData(0.5, 0, 0)]
+    [InlineData(1.5, 1, 0)]
+    [InlineData(6, 1, 3)]
+    public async Task Votes_that_are_slow_to_write_are_warned_of_once_and_each_that_hangs(double seconds, int warnings, int hung)
     {
         using var rung = new SemaphoreSlim(0);
         await using var network = new SimulatedNetwork(1, TimeProvider.System).Open(NetAddress.V4(0x0A420001, 23123), []);
@@ -55,6 +56,8 @@ public sealed class FlockDiskTests : IDisposable
         }
 
         Assert.Equal(warnings, _logs.Lines.Count(line => line.Contains("no leader is elected", StringComparison.Ordinal)));
+        Assert.Equal(hung, _logs.Lines.Count(line => line.Contains("has not answered", StringComparison.Ordinal)));
+        Assert.Empty(disk.Stuck);
     }
 
     public void Dispose() => _directory.Dispose();
