@@ -18,7 +18,7 @@ internal static class NeighbourCheck
         var beyond = plan.Contacts.Count == 0 ? "" : $" Contacts may bring more members than that: net.{family}.neigh.default.gc_thresh3 has to be twice the machines on this link.";
         // Loopback has no neighbours to resolve.
         if (addresses <= limit || plan.Neighbourhood.All(range => range.First.IsLoopback))
-            return Finding.Ok(Check, $"The kernel keeps {limit}, and {addresses} addresses are looked at.{beyond}");
+            return Finding.Ok(Check, $"The kernel keeps {limit}, and {(addresses == 1 ? "one address is" : $"{addresses} addresses are")} looked at.{beyond}");
         return Finding.Warn(
             Check,
             $"{addresses} addresses are looked at, and the kernel keeps {limit} neighbours: a larger flock would overflow it silently. "
