@@ -200,6 +200,8 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
             Witness = this,
             Known = boots,
         };
+        // As a daemon does.
+        Array.Clear(bootSecret);
         Footprint = Machine.Footprint;
         boots.Add(Machine);
         View.Forget();

@@ -1,3 +1,5 @@
+using Crux.Machines.Flock.Keys;
+
 namespace Crux.Machines.Flock;
 
 /// <summary>What a node says of itself when its flock machine starts.</summary>
@@ -5,6 +7,8 @@ public sealed record FlockSelf
 {
     /// <summary>Length of <see cref="BootSecret"/>.</summary>
     public const int BootSecretBytes = 32;
+
+    private readonly byte[] _bootNonce = [];
 
     /// <summary>What people call it; see <see cref="NameRules"/>.</summary>
     public required string Name { get; init; }
@@ -17,9 +21,19 @@ public sealed record FlockSelf
 
     /// <summary>
     /// 32 bytes that no other boot of any node has: from a cryptographic source in a daemon, from the seed in a simulation.
-    /// The boot salt and the cookie key come from it, so using it twice would use nonces twice.
+    /// The boot salt and the cookie key come from it, so using it twice would use nonces twice. So does every key that this boot makes as leader:
+    /// the machine reads it only while it is constructed, and its owner should wipe it then.
     /// </summary>
-    public required ReadOnlyMemory<byte> BootSecret { get; init; }
+    /// <exception cref="ArgumentException">It has another length.</exception>
+    public required ReadOnlyMemory<byte> BootSecret
+    {
+        get;
+        init
+        {
+            field = value.Length == BootSecretBytes ? value : throw new ArgumentException($"A boot secret has {BootSecretBytes} bytes.", nameof(value));
+            BootSalt.NonceOf(value.Span, _bootNonce = new byte[BootSalt.NonceBytes]);
+        }
+    }
 
     /// <summary>When it was started, in seconds since 1970; 0 where that is not known. Of two copies of one machine that live at the same time the one stays that was started first.</summary>
     public uint StartedAt { get; init; }
@@ -35,4 +49,7 @@ public sealed record FlockSelf
 
     /// <summary>Who it is.</summary>
     public NodeId Id => NodeId.FromPublicKey(PublicKey.Span);
+
+    /// <summary>What makes this boot's salt its own; no secret.</summary>
+    internal ReadOnlySpan<byte> BootNonce => _bootNonce;
 }

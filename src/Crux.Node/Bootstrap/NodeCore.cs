@@ -48,12 +48,15 @@ internal sealed record NodeCore(NodeIdentity Identity, NodeDoors Doors, FlockDri
             confab = network.Open(plan);
             // All of them first: a node that others have seen and that can't answer them is worse than one that failed to start.
             doors = NodeDoors.Take(confab.Address, options.Socket);
+            // Pinned, or the collector would leave copies that nobody wipes.
+            var bootSecret = GC.AllocateArray<byte>(FlockSelf.BootSecretBytes, pinned: true);
+            RandomNumberGenerator.Fill(bootSecret);
             var self = new FlockSelf
             {
                 Name = options.Name,
                 Address = confab.Address,
                 PublicKey = identity.PublicKey,
-                BootSecret = RandomNumberGenerator.GetBytes(FlockSelf.BootSecretBytes),
+                BootSecret = bootSecret,
                 StartedAt = (uint)Math.Clamp(DateTimeOffset.UtcNow.ToUnixTimeSeconds(), 0, uint.MaxValue),
                 Rack = options.Rack,
                 Version = DaemonVersion,
@@ -68,6 +71,7 @@ internal sealed record NodeCore(NodeIdentity Identity, NodeDoors Doors, FlockDri
                 BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
                 clock.Now(),
                 store.Memory);
+            CryptographicOperations.ZeroMemory(bootSecret);
             var flock = new FlockDriver(machine, confab, store, clock, loggers) { Scheduled = options.Precedence && confab is UdpConfab ? new CallingThread() : null };
             var keys = KeyBookFile.Read(FlockStore.DirectoryOf(options.StateDirectory, bloc, options.Flock), out var keysProblem);
             var group = FileGroupStore.Open(options.StateDirectory, bloc, options.Flock);

@@ -13,17 +13,8 @@ internal sealed class FrameGate : IDisposable
     /// <summary>Senders remembered beyond the members of the view: newcomers under way.</summary>
     public const int MaxStrangers = 1_024;
 
-    /// <summary>Keys derived for unknown salts: at once, and a second. One costs some 5 us.</summary>
-    public const int DerivationBurst = 1_024;
-
-    /// <inheritdoc cref="DerivationBurst"/>
-    public const double DerivationsPerSecond = 2_000;
-
-    /// <summary>Keys derived for known senders that seal with another key than before: at once, and a second.</summary>
-    public const int RenewalBurst = 4_096;
-
-    /// <inheritdoc cref="RenewalBurst"/>
-    public const double RenewalsPerSecond = 4_000;
+    /// <summary>Lots for unbound frames from elsewhere than their boot: all together they get half of a node's challenges.</summary>
+    private const int StrayLots = 32;
 
     private const int AddressBytes = 18;
     private const int MaxAssociatedBytes = FrameHeader.SizeBytes + sizeof(ulong) + (2 * AddressBytes);
@@ -32,23 +23,21 @@ internal sealed class FrameGate : IDisposable
     private readonly IFrameCipherSource _ciphers;
     private readonly SenderTable _senders;
     private readonly Sender _own;
-    private readonly TokenBucket _derivations = new(DerivationBurst, DerivationsPerSecond);
-    private readonly TokenBucket _renewals = new(RenewalBurst, RenewalsPerSecond);
+    private readonly DerivationRations _rations;
+    private readonly SourceLots _strays;
     private readonly Func<NetAddress, ulong, bool> _isMember;
     private ulong _counter;
 
     public FrameGate(FlockSelf self, FlockCredentials credentials, IFrameCipherSource ciphers, int maxMembers, Func<NetAddress, ulong, bool> isMember)
     {
-        if (self.BootSecret.Length != FlockSelf.BootSecretBytes)
-            throw new ArgumentException($"A boot secret has {FlockSelf.BootSecretBytes} bytes.", nameof(self));
         (_self, _ciphers, _isMember) = (self.Address, ciphers, isMember);
         Joining = new JoinTier(credentials, ciphers);
         Span<byte> tableSecret = stackalloc byte[sizeof(ulong)];
         HKDF.Expand(HashAlgorithmName.SHA256, self.BootSecret.Span, tableSecret, "crux senders v1"u8);
-        _senders = new SenderTable(maxMembers + MaxStrangers, isMember, BinaryPrimitives.ReadUInt64BigEndian(tableSecret));
-        Span<byte> nonce = stackalloc byte[BootSalt.NonceBytes];
-        BootSalt.NonceOf(self.BootSecret.Span, nonce);
-        Salt = BootSalt.Of(self.Id, self.Address, nonce);
+        var secret = BinaryPrimitives.ReadUInt64BigEndian(tableSecret);
+        _senders = new SenderTable(maxMembers + MaxStrangers, isMember, secret);
+        (_rations, _strays) = (new DerivationRations(isMember, secret), new SourceLots(StrayLots, secret));
+        Salt = BootSalt.Of(self.Id, self.Address, self.BootNonce);
         Span<byte> cookieKey = stackalloc byte[HMACSHA256.HashSizeInBytes];
         HKDF.Expand(HashAlgorithmName.SHA256, self.BootSecret.Span, cookieKey, "crux cookie v1"u8);
         Cookies = new CookieJar(cookieKey, ciphers);
@@ -219,7 +208,7 @@ internal sealed class FrameGate : IDisposable
         payload = default;
         reason = RejectReason.TooManySenders;
         var cached = known?.Find(header.Generation, epoch);
-        if (cached is null && !(known is null ? _derivations : _renewals).TryTake(now))
+        if (cached is null && !_rations.TryTake(now, from, header.Salt, isKnown: known is not null))
             return false;
         reason = RejectReason.NotAuthentic;
         var cipher = cached ?? CipherOf(now, generation, epoch, header.Salt);
@@ -227,7 +216,10 @@ internal sealed class FrameGate : IDisposable
         if (!TryDecrypt(cipher, from, datagram, header, room, out payload))
         {
             if (cached is null)
+            {
                 cipher.Dispose();
+                _rations.NoteWaste(now);
+            }
             return false;
         }
         if (known is null)
@@ -236,8 +228,12 @@ internal sealed class FrameGate : IDisposable
             known.Keep(header.Generation, epoch, cipher);
         if (known.Address != from)
         {
-            // A boot is where it spoke with a key of the flock's own; until it has, where it last spoke to this one. An unbound frame comes from anywhere.
-            if (!header.IsTransient && (known.HasKeys || !header.IsBound))
+            // An unbound frame comes from anywhere, and no window judges it there: anybody can tell it again and again, from any port of a machine.
+            reason = RejectReason.Replay;
+            if (!header.IsBound)
+                return _strays.TryTake(now, from.WithPort(0));
+            // A boot is where it spoke with a key of the flock's own; until it has, where it last spoke to this one.
+            if (!header.IsTransient && known.HasKeys)
                 return true;
             if (!known.HasKeys)
                 known.Begin(from, joinFloor);

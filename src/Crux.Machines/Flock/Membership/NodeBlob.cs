@@ -52,7 +52,7 @@ internal sealed class NodeBlob
         writer.Byte(checked((byte)self.PublicKey.Length));
         writer.Bytes(self.PublicKey.Span);
         writer.Address(self.Address);
-        BootSalt.NonceOf(self.BootSecret.Span, writer.Next(BootSalt.NonceBytes));
+        writer.Bytes(self.BootNonce);
         writer.UInt32(boot);
         writer.Text(self.Rack);
         writer.Text(self.Version);

@@ -64,12 +64,12 @@ public sealed class FrameGateTests
         var forged = new byte[100];
         Seal(known, 2, gate.Salt).AsSpan(0, 20).CopyTo(forged);
         var tried = 0;
-        for (var i = 0; i < 3 * FrameGate.DerivationBurst; i++)
+        for (var i = 0; i < 3 * DerivationRations.UnknownBurst; i++)
         {
             BitConverter.TryWriteBytes(forged.AsSpan(6), i + 1_000L);
             tried += Open(gate, 1, forged) == RejectReason.NotAuthentic ? 1 : 0;
         }
-        Assert.Equal(FrameGate.DerivationBurst - 1, tried);
+        Assert.Equal(DerivationRations.UnknownBurst - 1, tried);
         Assert.Null(Open(gate, 1, Seal(known, 2, gate.Salt)));
     }
 
