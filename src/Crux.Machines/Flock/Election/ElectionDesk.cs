@@ -42,6 +42,8 @@ internal sealed class ElectionDesk
         Roll = new VoterRoll(state);
         (_founding, _watch) = (new Founding(state, leadership, _election, Roll), new VoterWatch(state, Roll.Places));
         _retirement = new Retirement(state, _election, Roll);
+        leadership.Recall(_election.LastTerm);
+        leadership.Grace = IsHeld && _election.Memory.IsBorn ? VotersFirst : TimeSpan.Zero;
     }
 
     /// <summary>Who should vote.</summary>

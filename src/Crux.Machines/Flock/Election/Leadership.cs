@@ -28,12 +28,10 @@ internal sealed class Leadership(FlockState state, Rumors rumors)
     /// <summary>Who has heard of a leader waits this long for its key before it leads itself.</summary>
     public static readonly TimeSpan Courtesy = TimeSpan.FromSeconds(1);
 
-    /// <summary>A term further than this above the highest seen is no term: counting on from the last one would begin at zero.</summary>
-    public const ulong MaxTermLeap = 1UL << 32;
-
     private readonly List<LeaderClaim> _unverified = [];
     private readonly List<LeaderClaim> _resigned = [];
     private ulong _highestTerm;
+    private TermHorizon _horizon;
     private uint _settledWeight = 1;
     private bool _lostLeader;
     private Instant? _vacantSince;
@@ -71,10 +69,13 @@ internal sealed class Leadership(FlockState state, Rumors rumors)
 
     private bool WantsRevision => state.IsSettled && state.Claim!.Weight != state.View.ReachableCount;
 
+    /// <summary>This node has that term on disk.</summary>
+    public void Recall(ulong term) => _horizon.Reach(term);
+
     /// <summary>Takes a claim that somebody passed on.</summary>
     public void Learn(LeaderClaim claim, NetAddress teller)
     {
-        if (state.Claim?.Digest == claim.Digest || claim.Term > ulong.MaxValue / 2 || claim.Term > _highestTerm + MaxTermLeap)
+        if (state.Claim?.Digest == claim.Digest || claim.Term > ElectionRules.MaxTerm)
             return;
         if (claim.IsFenced && !state.MayFollow(claim.Lineage))
             return;
@@ -91,7 +92,7 @@ internal sealed class Leadership(FlockState state, Rumors rumors)
         if (state.IsMe(slot))
             Disown(claim);
         // It could have each new leader step down, and so put off the keys that are to leave it out.
-        else if (!state.Admission.IsRevoked(blob.Id) && claim.IsSignedRight(state, blob) == true)
+        else if (!state.Admission.IsRevoked(blob.Id) && claim.IsSignedRight(state, blob) == true && _horizon.Admits(claim.Term, _highestTerm))
             Weigh(claim);
     }
 

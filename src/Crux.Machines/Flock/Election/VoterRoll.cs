@@ -9,6 +9,9 @@ internal sealed class VoterRoll(FlockState state)
     /// <summary>A voter that is gone for so long is replaced.</summary>
     public static readonly TimeSpan ReplaceAfter = TimeSpan.FromSeconds(10);
 
+    /// <summary>A voter that is a member and gives no support for so long, asked thirty times or more, is as good as gone: its disk takes no writes, say.</summary>
+    public static readonly TimeSpan MuteAfter = TimeSpan.FromMinutes(2);
+
     /// <summary>How long a founder waits for the blobs of members that it does not know yet.</summary>
     public static readonly TimeSpan BlobPatience = TimeSpan.FromSeconds(1);
 
@@ -29,8 +32,11 @@ internal sealed class VoterRoll(FlockState state)
     /// <summary>From so many members on there are as many voters as may be; below, five will do.</summary>
     public const int ManyMembers = 32;
 
-    /// <summary>How many voters a view of so many needs: an odd number, since one more would only make the majority larger.</summary>
-    public int Wanted => Math.Min(state.Options.MaxVoters, state.View.ReachableCount switch { < 3 and var count => count, < 5 => 3, < ManyMembers => 5, _ => ElectionRules.MaxVoters });
+    /// <summary>How many voters this node's view needs.</summary>
+    public int Wanted => Math.Min(state.Options.MaxVoters, WantedAmong(state.View.ReachableCount));
+
+    /// <summary>How many a view of so many needs: an odd number, since one more would only make the majority larger.</summary>
+    public static int WantedAmong(int members) => members switch { < 3 => members, < 5 => 3, < ManyMembers => 5, _ => ElectionRules.MaxVoters };
 
     /// <summary>A new lineage and its voters, this node among them; false while too few members are known by their blobs.</summary>
     public bool TryChoose(out Id128 lineage, out ImmutableArray<Voter> voters)
@@ -87,7 +93,7 @@ internal sealed class VoterRoll(FlockState state)
         var set = election.Memory.Set;
         var stayers = StayersOf(election);
         // Of two voters the leader leaves its vote to the other.
-        var isBequeathing = leaver == state.Id && set.Voters.Length == 2 && stayers > 0;
+        var isBequeathing = leaver == state.Id && election.IsRetiring && set.Voters.Length == 2 && stayers > 0;
         var isSwitchedOff = stayers == 0 && state.View.ReachableCount <= set.Voters.Count(IsHere);
         return election.Mandate!.Former is null && (stayers >= set.Majority || isBequeathing || isSwitchedOff || !set.Contains(leaver));
     }
@@ -138,7 +144,7 @@ internal sealed class VoterRoll(FlockState state)
         var gone = default(Voter?);
         foreach (var voter in election.Memory.Set.Voters)
         {
-            if (Places.IsInPlace(voter))
+            if (Places.IsInPlace(voter) && state.Now - election.Mandate!.SilentSince(voter.Id) < MuteAfter)
                 _missingSince.Remove(voter.Id);
             else if (!_missingSince.TryAdd(voter.Id, state.Now) && state.Now - _missingSince[voter.Id] >= ReplaceAfter)
                 gone ??= voter;

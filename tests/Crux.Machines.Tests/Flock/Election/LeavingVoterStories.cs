@@ -18,6 +18,20 @@ public sealed class LeavingVoterStories
         Assert.Same(net.Nodes[3], net.Leader);
     }
 
+    /// <summary>Its goodbye frees the voters at once.</summary>
+    [Fact]
+    public void A_leader_that_leaves_while_it_stands_again_has_no_lease_any_more()
+    {
+        var net = ElectionNet.Founded(6, 5, out _);
+        var leader = net.Leader!;
+        net.Do(leader, machine => machine.StandAgain(leader.ClockAt(net.Now)));
+        Assert.True(leader.IsFenced(net.Now));
+
+        net.Do(leader, machine => machine.Leave(leader.ClockAt(net.Now), net.Nodes[3].Self.Id));
+
+        Assert.False(leader.IsFenced(net.Now));
+    }
+
     [Fact]
     public void The_last_but_one_voter_that_leaves_in_order_leaves_a_leader_behind()
     {

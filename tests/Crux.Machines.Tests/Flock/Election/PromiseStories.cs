@@ -57,6 +57,38 @@ public sealed class PromiseStories
         Assert.Contains(voter.Letters, letter => letter.Message.Has(ElectionFlags.Granted));
     }
 
+    /// <summary>The order made it forget every promise, also one to a leader of the era that the order begins.</summary>
+    [Fact]
+    public void A_vote_in_the_new_era_binds_though_the_order_comes_after_it()
+    {
+        var voter = Supporting();
+        var first = 2 * ElectionRules.RefoundingLeap;
+        var stamp = new SetStamp(1000, first, 1);
+        _now += 2 * ElectionRules.Promise;
+        Assert.True(IsGranted(voter, Leader, first + 1, stamp));
+
+        voter.Refound(_now, 7, stamp.Era, first, [Self, Leader, Other]);
+
+        Assert.False(IsGranted(voter, Other, first + 2, stamp));
+        _now += ElectionRules.Promise;
+        Assert.True(IsGranted(voter, Other, first + 2, stamp));
+    }
+
+    /// <summary>Terms leap too where a refounded lineage was absorbed. Whoever became a voter then waited for an order that there never was.</summary>
+    [Theory, InlineData(0, true), InlineData(1000, false)]
+    public void After_a_leap_a_voter_votes_where_its_leader_shows_that_the_era_is_the_same(ulong era, bool votes)
+    {
+        var voter = Supporting();
+        var term = 2 * ElectionRules.RefoundingLeap;
+        var stamp = new SetStamp(era, term, 3);
+        voter.Follow(_now, 7, term);
+
+        voter.Receive(_now, Leader, new ElectionMessage(ElectionMessageKind.Lease, ElectionFlags.None, 7, term, 1, Leader.Id, term, new VoterSet(stamp, [])));
+
+        _now += ElectionRules.Promise;
+        Assert.Equal(votes, IsGranted(voter, Other, term + 1, stamp));
+    }
+
     /// <summary>A candidate counts its questions anew with each start: a vote from before it counted for a later term, whose voter was free to vote again (seed 1).</summary>
     [Fact]
     public void A_vote_that_a_slow_disk_held_back_counts_for_no_later_life_of_the_candidate()
@@ -110,10 +142,10 @@ public sealed class PromiseStories
         return voter;
     }
 
-    private bool IsGranted(FencedElection voter, Voter candidate)
+    private bool IsGranted(FencedElection voter, Voter candidate, ulong term = 6, SetStamp? stamp = null)
     {
         voter.Letters.Clear();
-        voter.Receive(_now, candidate, new ElectionMessage(ElectionMessageKind.Canvass, ElectionFlags.None, 7, 6, 1, candidate.Id, 6, voter.Memory.Set with { Voters = [] }));
+        voter.Receive(_now, candidate, new ElectionMessage(ElectionMessageKind.Canvass, ElectionFlags.None, 7, term, 1, candidate.Id, term, new VoterSet(stamp ?? voter.Memory.Set.Stamp, [])));
         voter.Persisted(_now, voter.Written);
         return voter.Letters.Exists(letter => letter.Message.Kind == ElectionMessageKind.Vote && letter.Message.Has(ElectionFlags.Granted));
     }

@@ -1,3 +1,4 @@
+using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Election;
 
 namespace Crux.Machines.Tests.Flock.Election;
@@ -24,6 +25,40 @@ public sealed class VoterStories
             flock.Run(TimeSpan.FromSeconds(5));
             Assert.True(flock.RunUntil(() => LeaderOf(flock) is not null && flock.IsAtOne(), TimeSpan.FromSeconds(15)), $"seed {seed}: {Describe(flock)}");
         }
+    }
+
+    /// <summary>The last but one was never spared, and only its goodbye took it out of the set.</summary>
+    [Theory, InlineData(2), InlineData(3), InlineData(5)]
+    public void A_leader_that_stays_alone_leads_on_though_all_goodbyes_are_lost(int count)
+    {
+        var flock = DepartureStories.Settled(count, 1);
+        flock.Run(TimeSpan.FromSeconds(10));
+        var leader = LeaderOf(flock)!;
+        flock.Filter = (_, _, bytes) => PlainFrame.KindOf(bytes) != MessageKind.Goodbye;
+
+        flock.Stop(flock.Nodes.Where(node => node != leader));
+
+        Assert.Single(leader.Machine.Election.Voters);
+        Assert.False(flock.RunUntil(() => LeaderOf(flock) != leader, Patience), Describe(flock));
+    }
+
+    /// <summary>As those do whose disks take no writes. They kept their places, so one death was a majority lost.</summary>
+    [Fact]
+    public void Voters_that_are_members_and_support_nobody_are_replaced()
+    {
+        var flock = DepartureStories.Settled(9, 1);
+        flock.Run(TimeSpan.FromSeconds(10));
+        var leader = LeaderOf(flock)!;
+        var voters = leader.Machine.Election.Voters.Select(voter => voter.Id).ToList();
+        var mute = voters.Where(id => id != leader.Id).Take(2).ToList();
+        flock.Filter = (from, _, bytes) => !mute.Contains(from.Id) || PlainFrame.KindOf(bytes) is < MessageKind.Lease or > MessageKind.Vote;
+
+        flock.Run(TimeSpan.FromMinutes(3));
+
+        Assert.Equal(mute, voters.Except(leader.Machine.Election.Voters.Select(voter => voter.Id)));
+        Assert.Equal(5, VotersOf(flock));
+        leader.IsDead = true;
+        Assert.True(flock.RunUntil(() => LeaderOf(flock) is not null, Patience), Describe(flock));
     }
 
     /// <summary>The one that was away had been taken out of the set, so the other waited for one that was dead.</summary>

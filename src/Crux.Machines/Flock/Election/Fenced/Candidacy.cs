@@ -99,7 +99,7 @@ internal sealed class Candidacy(FencedElection election, NodeId self, SeededRand
             election.Follow(election.Now, message.Lineage, message.Term);
     }
 
-    private ulong NextTerm => Math.Max(Math.Max(election.HighestTerm, election.TermElsewhere), Math.Max(election.Memory.Term, election.Memory.VoteTerm)) + 1;
+    private ulong NextTerm => election.LastTerm + 1;
 
     private void Ask()
     {

@@ -69,6 +69,9 @@ internal static class ElectionRules
     /// <summary>A term further than this above the highest seen is no term: counting on from the last one would begin at zero.</summary>
     public const ulong MaxTermLeap = 1UL << 32;
 
+    /// <summary>No term is beyond this, whatever was seen.</summary>
+    public const ulong MaxTerm = ulong.MaxValue / 2;
+
     /// <summary>
     /// How far above every term that is known a refounding begins, and by chance up to as much more: the voters that were lost can't reach it by
     /// electing once a second for half a year, nor can two refoundings that knew nothing of each other begin in one term.

@@ -90,7 +90,7 @@ internal sealed class Elector(FencedElection election, Candidacy candidacy, Node
         var set = message.Set.Stamp.CompareTo(memory.Set.Stamp) > 0 && !message.Set.Voters.IsEmpty ? message.Set : memory.Set;
         if (message.Term != memory.Term || !memory.IsBorn || memory.Supports != from.Id || !ReferenceEquals(set, memory.Set))
             election.Remember(memory with { IsBorn = true, Term = message.Term, Supports = from.Id, Set = set });
-        if (set.Stamp.Era > memory.Set.Stamp.Era)
+        if (set.Stamp.Era > memory.Set.Stamp.Era || (set.Stamp.Era == message.Set.Stamp.Era && Eras.IsLeap(memory.Term, message.Term)))
             election.LearnEra();
         _lastLease = (message.Term, message.Sequence);
         (_leader, _bequest) = (from, null);

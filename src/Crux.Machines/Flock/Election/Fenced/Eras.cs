@@ -11,6 +11,9 @@ internal sealed class Eras(FencedElection election, Candidacy candidacy, Elector
     /// <summary>Until then this node neither stands nor votes: by voters that count no more somebody would be elected beside the right one.</summary>
     public Instant QuietUntil { get; private set; }
 
+    /// <summary>Whether nobody comes from one term to the other by counting.</summary>
+    public static bool IsLeap(ulong from, ulong to) => to >= from + (ElectionRules.RefoundingLeap / 2);
+
     /// <summary>Takes the operator's word; said again, it changes nothing.</summary>
     public void Refound(Id128 lineage, ulong era, ulong firstTerm, ImmutableArray<Voter> voters)
     {
@@ -20,7 +23,9 @@ internal sealed class Eras(FencedElection election, Candidacy candidacy, Elector
         if (isMine ? era <= memory.Set.Stamp.Era : !isNamed || (memory.IsBorn && lineage < memory.Lineage))
             return;
         election.StepDown();
-        elector.Forget();
+        // It may have voted in the new era before the word came.
+        if (!isMine || memory.Term < firstTerm)
+            elector.Forget();
         election.Remember(memory with
         {
             Lineage = lineage, IsBorn = true, Term = isMine ? Math.Max(memory.Term, firstTerm) : firstTerm, Set = isNamed ? set : set with { Voters = [] },
@@ -29,13 +34,13 @@ internal sealed class Eras(FencedElection election, Candidacy candidacy, Elector
         candidacy.StandSoon(election.Now);
     }
 
-    /// <summary>The leader of the new era has told who votes in it: nothing is left to wait for.</summary>
+    /// <summary>The leader beyond the leap has told who votes in its era, or that the era is the same: nothing is left to wait for.</summary>
     public void Learn() => QuietUntil = Instant.Min(QuietUntil, election.Now);
 
-    /// <summary>A term of this lineage that somebody leads or has voted in. Nobody comes so far by counting.</summary>
+    /// <summary>A term of this lineage that somebody leads or has voted in.</summary>
     public void Notice(ulong term)
     {
-        if (!election.Memory.IsBorn || term < election.Memory.Term + (ElectionRules.RefoundingLeap / 2))
+        if (!election.Memory.IsBorn || !IsLeap(election.Memory.Term, term))
             return;
         QuietUntil = election.Now + ElectionRules.RefoundingPatience;
         if (election.Role != ElectionRole.Follower)

@@ -18,6 +18,7 @@ internal sealed class FencedElection
     private readonly Incumbent _incumbent;
     private readonly HeldLetters _held = new();
     private readonly Eras _eras;
+    private TermHorizon _horizon;
 
     /// <summary>Goes on with what was on disk.</summary>
     public FencedElection(NodeId self, ElectionMemory memory, SeededRandom random, Instant now)
@@ -98,7 +99,10 @@ internal sealed class FencedElection
 
     internal IEnumerable<Voter> Others => Memory.Set.Voters.Where(voter => voter.Id != _self);
 
-    private ulong Ceiling => Math.Max(HighestTerm, Math.Max(Memory.Term, Memory.VoteTerm)) + ElectionRules.MaxTermLeap;
+    /// <summary>The highest term known in any way.</summary>
+    internal ulong LastTerm => Math.Max(Math.Max(HighestTerm, TermElsewhere), Math.Max(Memory.Term, Memory.VoteTerm));
+
+    private SetStamp EraStamp => new(Memory.Set.Stamp.Era, 0, 0);
 
     /// <summary>Whether this node may act as the one leader of its lineage.</summary>
     public bool IsFenced(Instant now) => Mandate is { } mandate && now < mandate.Until;
@@ -106,8 +110,7 @@ internal sealed class FencedElection
     public void Receive(Instant now, Voter from, ElectionMessage message)
     {
         Now = now;
-        // A term that nobody could have reached by counting is a lie, and would leave no room to count on.
-        if (message.Term > Ceiling || message.VoteTerm > Ceiling || from.Id == _self)
+        if (from.Id == _self || !_horizon.Admits(Math.Max(message.Term, message.VoteTerm), LastTerm))
             return;
         switch (message.Kind)
         {
@@ -257,9 +260,11 @@ internal sealed class FencedElection
         Now = now;
         // The stamp names the voters that this node will know when it is back: while some are on their way to the disk, nobody can say.
         if (Role == ElectionRole.Leading)
-            _incumbent.Abdicate(heir, Durable == Written ? Memory.Set.Stamp : default);
+            _incumbent.Abdicate(heir, Durable == Written ? Memory.Set.Stamp : EraStamp);
         else if (IsVoter)
             _elector.Leave();
+        // A leader that stands again has a lease too, and its goodbye frees the voters.
+        StepDown();
     }
 
     /// <summary>A leader makes way for <paramref name="heir"/> and stays a voter; false where it has none, does not lead, changes its voters, or is still reluctant from the last time.</summary>
@@ -270,7 +275,7 @@ internal sealed class FencedElection
             return false;
         ReluctantUntil = now + ElectionRules.ReluctantSpell;
         // Of the stamp only the era: with all of it, the other of two voters would take this node's vote for left to it, and the node for gone.
-        _incumbent.Abdicate(heir, new SetStamp(Memory.Set.Stamp.Era, 0, 0));
+        _incumbent.Abdicate(heir, EraStamp);
         _candidacy.HoldBack();
         return true;
     }

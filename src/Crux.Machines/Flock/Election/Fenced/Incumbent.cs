@@ -27,7 +27,7 @@ internal sealed class Incumbent(FencedElection election, Candidacy candidacy, No
     public void Begin(Canvass won, NodeId? bequest)
     {
         var memory = election.Memory;
-        Mandate = new Mandate(self, won.Term);
+        Mandate = new Mandate(self, won.Term, election.Now);
         foreach (var voter in won.Granted)
             Mandate.Support(voter, won.StartedAt);
         election.Become(ElectionRole.Leading);
@@ -107,7 +107,7 @@ internal sealed class Incumbent(FencedElection election, Candidacy candidacy, No
             || !set.IsOneStepFrom(memory.Set) || !set.Contains(self) || memory.Set.Stamp.Term != memory.Term)
             return false;
         // A newcomer that does not answer would cost the majority of a small set: it is counted in once it has.
-        foreach (var newcomer in voters.Where(voter => !memory.Set.Contains(voter.Id) && !Mandate.SupportsSince(voter.Id, election.Now - ElectionRules.LeaseLife)))
+        foreach (var newcomer in voters.Where(voter => !memory.Set.Contains(voter.Id) && !IsWilling(voter.Id)))
         {
             Send(newcomer);
             return false;
@@ -131,6 +131,10 @@ internal sealed class Incumbent(FencedElection election, Candidacy candidacy, No
             Mandate.Former = null;
         Mandate.Renew(Set);
     }
+
+    // Who has just been let go has answered too, and is in the view until its goodbye comes. Only a flock that is switched off wants it back.
+    private bool IsWilling(NodeId newcomer) =>
+        Mandate!.SupportsSince(newcomer, election.Now - ElectionRules.LeaseLife) && (election.IsRetiring || !election.Leaving.Contains(newcomer));
 
     // While nothing changes, a majority is asked: others take their turn in the next round, so that everybody hears of the leader.
     private void Ask()

@@ -1,7 +1,7 @@
 namespace Crux.Machines.Flock.Election.Fenced;
 
 /// <summary>What an elected leader knows of its support: who gave it when, until when it may act, and which voter set each has on disk.</summary>
-internal sealed class Mandate(NodeId self, ulong term)
+internal sealed class Mandate(NodeId self, ulong term, Instant wonAt)
 {
     private readonly SortedDictionary<NodeId, Instant> _supportedFrom = [];
     private readonly SortedDictionary<NodeId, SetStamp> _stamps = [];
@@ -63,6 +63,9 @@ internal sealed class Mandate(NodeId self, ulong term)
     public bool SupportsRound(NodeId voter) => _supportedFrom.TryGetValue(voter, out var since) && _rounds.Count > 0 && since >= _rounds.Last().At;
 
     public bool SupportsSince(NodeId voter, Instant at) => _supportedFrom.TryGetValue(voter, out var since) && since >= at;
+
+    /// <summary>When a voter last gave its support; where it never did, when the election was won.</summary>
+    public Instant SilentSince(NodeId voter) => _supportedFrom.GetValueOrDefault(voter, wonAt);
 
     public void Holds(NodeId voter, SetStamp stamp) => _stamps[voter] = stamp;
 
