@@ -12,7 +12,7 @@ public sealed class DerivationRationsTests
     [Fact]
     public void Who_forges_one_members_address_gets_that_ones_reserve_and_no_others()
     {
-        Assert.Equal(DerivationRations.UnknownBurst, TakeAll(Stranger, isForged: true));
+        Assert.Equal(DerivationRations.UnknownBurst + SourceLots.Burst, TakeAll(Stranger, isForged: true));
         Assert.Equal(SourceLots.Burst, TakeAll(1, isForged: true));
         Assert.Equal(SourceLots.Burst, TakeAll(2, isForged: false));
 

@@ -36,6 +36,26 @@ public sealed class ForgedFloodStories
         Assert.True(flock.IsAtOneInNumber(), SealedFlock.Describe(flock));
     }
 
+    [Fact]
+    public void A_newcomer_joins_a_node_that_gets_forged_frames_from_many_ports()
+    {
+        var flock = SealedFlock.InService(1, seed: 1);
+        var victim = flock.Nodes[0];
+        var header = FrameHeader.Read(victim.Machine.HelloAside(flock.Now, victim.Address, new())) with { Form = FrameHeader.UnboundForm };
+        var (random, frame) = (new SeededRandom(1), new byte[100]);
+
+        for (var i = 0; i < 4 * PerSecond; i++)
+        {
+            if (i == PerSecond)
+                flock.Start(2);
+            (header with { Salt = random.NextUInt64() }).Write(frame);
+            flock.Inject(victim.Address, TestFlock.AddressOf(200).WithPort((ushort)(1 + (i % 1_000))), frame);
+            flock.Run(TimeSpan.FromSeconds(1) / PerSecond);
+        }
+
+        Assert.True(flock.IsAtOne() && SealedFlock.HaveKeys(flock, 1), SealedFlock.Describe(flock));
+    }
+
     /// <summary>No window judges a hello from elsewhere, and each copy took one of the challenges that newcomers and the evicted need.</summary>
     [Fact]
     public void A_hello_that_is_told_again_and_again_from_many_ports_leaves_challenges_for_others()

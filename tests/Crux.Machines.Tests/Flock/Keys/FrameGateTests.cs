@@ -69,7 +69,7 @@ public sealed class FrameGateTests
             BitConverter.TryWriteBytes(forged.AsSpan(6), i + 1_000L);
             tried += Open(gate, 1, forged) == RejectReason.NotAuthentic ? 1 : 0;
         }
-        Assert.Equal(DerivationRations.UnknownBurst - 1, tried);
+        Assert.Equal(DerivationRations.UnknownBurst - 1 + SourceLots.Burst, tried);
         Assert.Null(Open(gate, 1, Seal(known, 2, gate.Salt)));
     }
 
