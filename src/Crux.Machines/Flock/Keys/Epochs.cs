@@ -28,10 +28,17 @@ internal sealed class Epochs
     /// <summary>Frames that are too old or too new tell that this clock is wrong only where no other came for so long.</summary>
     public static readonly TimeSpan Silence = TimeSpan.FromSeconds(5);
 
+    /// <summary>Frames that do not open come often where there are so many more than one in <see cref="MissPeriod"/>: a stray or a replay is none of that.</summary>
+    public const int ManyMisses = 16;
+
+    /// <inheritdoc cref="ManyMisses"/>
+    public static readonly TimeSpan MissPeriod = TimeSpan.FromSeconds(1);
+
     private long _offset;
     private long _allowance = Slack.Ticks;
     private Instant _allowedAt;
     private Instant _heardAt;
+    private Instant _missesDrainAt;
     private bool _wasKnown;
 
     /// <summary>Whether the time is known: it was set since this machine started, and not forgotten.</summary>
@@ -82,8 +89,18 @@ internal sealed class Epochs
         return epoch == here || StartOf(epoch) - (now.Ticks + _offset) <= AllowanceAt(now);
     }
 
-    /// <summary>A frame came that shows an epoch which is not open. Nobody vouches for that: it is reason to ask.</summary>
-    public void Miss(Instant now) => IsDoubted |= IsKnown && now - _heardAt >= Silence;
+    /// <summary>A frame came that the epoch which it shows does not open. Nobody vouches for that: it is reason to ask.</summary>
+    public void Miss(Instant now)
+    {
+        IsDoubted |= IsKnown && now - _heardAt >= Silence;
+        _missesDrainAt = Instant.Min(Instant.Max(_missesDrainAt, now) + MissPeriod, now + (2 * ManyMisses * MissPeriod));
+    }
+
+    /// <summary>Whether many such have come of late.</summary>
+    public bool IsOftenMissed(Instant now) => _missesDrainAt - now >= ManyMisses * MissPeriod;
+
+    /// <summary>Machines that stood still together hear each other, and so never meet with <see cref="Silence"/>.</summary>
+    public void DoubtIfOftenMissed(Instant now) => IsDoubted |= IsKnown && IsOftenMissed(now);
 
     /// <summary>Hears of an epoch by a frame that has been authenticated.</summary>
     public void Hear(Instant now, long epoch)

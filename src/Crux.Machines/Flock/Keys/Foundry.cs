@@ -19,9 +19,7 @@ internal sealed class Foundry(FlockState state, KeyOrders orders)
     /// <param name="notice">The notice by which this node goes.</param>
     public Generation Make(uint number, KeyNotice? notice)
     {
-        // After the power went for all, what replaced the flock file's secret is known from the disks alone.
         var ring = state.Gate.Ring;
-        var before = ring.Active ?? ring.Find(notice?.Active ?? default) ?? ring.Find(notice?.Next ?? default);
         // The key, then the join key: one that the operator offers, or the one that stands.
         Span<byte> secret = stackalloc byte[Generation.SecretBytes];
         Generation minted;
@@ -29,7 +27,7 @@ internal sealed class Foundry(FlockState state, KeyOrders orders)
         {
             secret.Clear();
             _mint.Make(secret[..IFrameCipherSource.KeyBytes]);
-            var joinKey = orders.OfferedJoinKey is { } offered ? offered : before is null ? default : before.JoinKey;
+            var joinKey = orders.OfferedJoinKey is { } offered ? offered : StandingJoinKey(notice);
             joinKey.CopyTo(secret[IFrameCipherSource.KeyBytes..]);
             minted = Generation.Mint(state.Now, state.Fence!.Value.Lineage, state.Fence.Value.Term, number, secret);
         }
@@ -39,5 +37,15 @@ internal sealed class Foundry(FlockState state, KeyOrders orders)
         ring.Add(state.Now, minted);
         state.Admission.Confirm();
         return minted;
+    }
+
+    // After the power went for all, what replaced the flock file's secret is known from the disks alone. Who missed the last generation was elected
+    // under the join key that stands, be it that of its own file.
+    private ReadOnlySpan<byte> StandingJoinKey(KeyNotice? notice)
+    {
+        var ring = state.Gate.Ring;
+        if ((ring.Active ?? ring.Find(notice?.Active ?? default) ?? ring.Find(notice?.Next ?? default)) is { } before)
+            return before.JoinKey;
+        return ring.BringsJoinKey || orders.HasReplacedSecret ? state.Gate.Joining.Key : default;
     }
 }

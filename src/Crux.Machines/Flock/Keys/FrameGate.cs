@@ -220,8 +220,11 @@ internal sealed class FrameGate : IDisposable
                 cipher.Dispose();
                 _rations.NoteWaste(now);
             }
+            if (generation is not null && generation == Ring.Active && _isMember(from, header.Salt))
+                SuspectTime(now, generation.Time, from, header.Salt);
             return false;
         }
+        Joining.Hear(header.FlockTag);
         if (known is null)
             _senders.Add(now, known = new Sender(header.Salt) { Address = from, JoinFloor = joinFloor });
         if (cached is null)
@@ -246,6 +249,14 @@ internal sealed class FrameGate : IDisposable
         known.HeardAt = now;
         generation?.Time.Hear(now, epoch);
         return true;
+    }
+
+    // A header shows six bits of its epoch: to a clock that is wrong by a multiple of those, true frames seem forged.
+    private void SuspectTime(Instant now, Epochs time, NetAddress from, ulong salt)
+    {
+        time.Miss(now);
+        if (time.IsDoubted || time.IsOftenMissed(now))
+            Unreadable = (from, salt);
     }
 
     // While two lineages merge, each is spoken to as it speaks; else everybody holds what is active.

@@ -28,6 +28,12 @@ internal sealed class JoinTier
     /// <summary>What frames show of the flock file's own join key.</summary>
     public ushort FileTag => _fileTag;
 
+    /// <summary>The join key in use.</summary>
+    public ReadOnlySpan<byte> Key => _key;
+
+    /// <summary>The tag of the last authentic frame whose sender goes by another join key than this node, and not by the flock file's.</summary>
+    public ushort? OtherTagHeard { get; private set; }
+
     /// <summary>The join key that a secret stands for.</summary>
     public static byte[] KeyOf(ReadOnlySpan<byte> secret, FlockCredentials flock)
     {
@@ -46,6 +52,13 @@ internal sealed class JoinTier
         key.CopyTo(_key);
         FlockTag = TagOf(_key);
         return true;
+    }
+
+    /// <summary>A frame with this tag has been authenticated.</summary>
+    public void Hear(ushort tag)
+    {
+        if (tag != FlockTag && tag != _fileTag)
+            OtherTagHeard = tag;
     }
 
     /// <summary>Whether a member's frame may carry this tag: of this join key, the flock file's, or one that comes with a generation held.</summary>

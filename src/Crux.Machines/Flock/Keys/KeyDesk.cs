@@ -42,18 +42,20 @@ internal sealed class KeyDesk
     private readonly TokenBucket _reminders = new(ReminderBurst, RemindersPerSecond);
     private readonly TokenBucket _unreadable = new(UnreadableBurst, UnreadablePerSecond);
     private DeadEnd _deadEnd;
+    private JoinKeyChoice _joinKey;
     private (Id128 Active, Id128 Next) _onDisk;
     private ulong _bookOnDisk;
     private readonly uint _keptNumber;
     private ulong _ordersSeen;
     private (NetAddress Address, ulong Salt)? _speaker;
     private Instant _unreadUntil;
+    private Instant? _unledSince;
 
     public KeyDesk(FlockState state, Mail mail, KeyOrders orders)
     {
         (_state, _orders, _foundry, _choice) = (state, orders, new Foundry(state, orders), new NoticeChoice(state));
         (_courier, _news, _rotation) = (new KeyCourier(state, mail, orders), new KeyNews(state, mail), new Rotation(number => _foundry.Make(number, Notice), orders.Stands));
-        (_proofs, _deadEnd) = (new KeyProofs(state, mail, _rotation), new DeadEnd(state, orders, _courier));
+        (_proofs, _deadEnd, _joinKey) = (new KeyProofs(state, mail, _rotation), new DeadEnd(state, orders, _courier), new JoinKeyChoice(state.Gate));
         orders.Answered = () => Notice?.Order ?? 0;
         var fileTag = default(ushort?);
         if (state.Memory.Of(DurableKind.Keys) is { } kept)
@@ -62,10 +64,7 @@ internal sealed class KeyDesk
         orders.Recall();
         _doorway = new Doorway(state, hadKeys: Notice is not null);
         _keptNumber = Notice?.Newest ?? 0;
-        // Who was given another flock file since is to go by that: the secret was replaced again while it was off. What was on its way then is in
-        // use by now, and whoever has not begun to use it opens what it brings all the same.
-        if (fileTag is null || fileTag == state.Gate.Joining.FileTag)
-            TakeJoinKey(Ring.Find(Notice?.Next ?? default) ?? Ring.Find(Notice?.Active ?? default));
+        _joinKey.Recall(Notice, fileTag);
     }
 
     /// <summary>The notice by which this node goes.</summary>
@@ -127,6 +126,8 @@ internal sealed class KeyDesk
     // Has just come: it knows nothing of the flock's keys, but that others seal with one that it has not.
     private bool IsShutIn => Notice is null && _state.Fence is null && _state.Now < _unreadUntil;
 
+    private bool IsLongUnled => _state.Now - _unledSince >= Rotation.Patience;
+
     private bool Lacks => Notice is { } notice && (LacksOne(notice.Active) || LacksOne(notice.Next));
 
     public void Tick()
@@ -140,10 +141,13 @@ internal sealed class KeyDesk
             Follow(waiting);
         Lead();
         // Where nodes are approved, what is proven has to outlive this process: others show by it that they are members.
-        if (Notice is { } notice && (Ring.Tick(_state.Now, notice.Active, notice.Next) | (Ring.Prove(_state.Now) && _state.Admission.NeedsApproval)))
+        if (Notice is { } notice && (Ring.Tick(_state.Now, notice.Active, notice.Next, _state.Gate.Joining.FlockTag) | (Ring.Prove(_state.Now) && _state.Admission.NeedsApproval)))
             Keep();
         _state.Gate.Retire(_state.Now);
         _deadEnd.Tick(Notice, isDeaf: _state.Now < _unreadUntil);
+        _unledSince = _state.Fence is null ? _unledSince ?? _state.Now : null;
+        if (IsLongUnled)
+            _joinKey.FollowOthers(Notice);
         AskForWhatIsMissing();
         _proofs.Tick(Notice, _onDisk.Next);
         var seen = _orders.Version + (_state.Admission.IsCurrent ? 1UL : 0);
@@ -293,7 +297,7 @@ internal sealed class KeyDesk
         if (held is { Time.IsKnown: true } && held != Ring.Active)
         {
             Ring.Activate(_state.Now, held);
-            TakeJoinKey(held);
+            _joinKey.Take(held);
             Refused = null;
             _state.WantBlobsAnew();
             _state.Raise(new KeysInUse(held.Id.Number));
@@ -305,18 +309,15 @@ internal sealed class KeyDesk
         Keep();
     }
 
-    private void TakeJoinKey(Generation? generation)
-    {
-        if (generation is { JoinKey.IsEmpty: false })
-            _state.Gate.Joining.Replace(generation.JoinKey);
-    }
-
     private void AskForWhatIsMissing()
     {
         var unreadable = _state.Gate.Unreadable;
         _state.Gate.Unreadable = null;
         if (unreadable is not null)
             _unreadUntil = _state.Now + _state.Options.SilenceWindow;
+        // Who can read its leader has the right time, whatever another member sends.
+        if (unreadable is { From: var from } && (_state.Fence?.Address == from || IsLongUnled))
+            Ring.Active?.Time.DoubtIfOftenMissed(_state.Now);
         var isPressing = IsShutIn || (Notice is { } notice && LacksOne(notice.Active));
         if (unreadable is { } frame && _unreadable.TryTake(_state.Now))
             _courier.Ask(frame.From, frame.Salt, isPressing);
@@ -388,7 +389,7 @@ internal sealed class KeyDesk
     {
         var (active, next) = (Ring.Find(Notice?.Active ?? default)?.Id.Check ?? 0, Ring.Find(Notice?.Next ?? default)?.Id.Check ?? 0);
         _bookOnDisk = _state.Admission.Version;
-        var content = KeyMemory.Write(Notice, Ring, _state.Admission, _state.Gate.Joining.FileTag);
+        var content = KeyMemory.Write(Notice, Ring, _state.Admission, _joinKey.FileTag);
         _state.Durable.Put(DurableKind.Keys, content, () => _onDisk = (active, next));
     }
 }

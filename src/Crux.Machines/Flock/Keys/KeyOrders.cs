@@ -32,6 +32,9 @@ internal sealed class KeyOrders
     /// </summary>
     public byte[]? OfferedJoinKey => LastSecret is { } order ? SecretOffer.Open(_state.Gate.Ring, order.Payload.Span, _state.Ciphers) : null;
 
+    /// <summary>Whether an order to replace the secret is known.</summary>
+    public bool HasReplacedSecret => LastSecret is not null;
+
     /// <summary>
     /// The orders, by name, after which no generation will do that was made or granted without knowing them: who is shut out by them may have that.
     /// </summary>

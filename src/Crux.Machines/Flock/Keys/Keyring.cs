@@ -27,7 +27,22 @@ internal sealed class Keyring
     public int Count => _held.Count;
 
     /// <summary>Whether a generation here brings a join key in place of the flock file's.</summary>
-    public bool BringsJoinKey => _held.Exists(held => !held.Generation.JoinKey.IsEmpty);
+    public bool BringsJoinKey => NewestWithJoinKey is not null;
+
+    /// <summary>The latest of those.</summary>
+    public Generation? NewestWithJoinKey
+    {
+        get
+        {
+            var newest = default(Generation);
+            foreach (var (generation, _) in _held)
+            {
+                if (generation.JoinTag is not null && (newest is null || GenerationId.IsAfter(generation.Id.Number, newest.Id.Number)))
+                    newest = generation;
+            }
+            return newest;
+        }
+    }
 
     public Generation this[int index] => _held[index].Generation;
 
@@ -79,8 +94,8 @@ internal sealed class Keyring
         return active.IsProven = true;
     }
 
-    /// <summary>Forgets what has not been needed for a transient key's life; returns whether anything was.</summary>
-    public bool Tick(Instant now, GenerationId active, GenerationId next)
+    /// <summary>Forgets what has not been needed for a transient key's life; returns whether anything was. <paramref name="joinTag"/> is of the join key in use.</summary>
+    public bool Tick(Instant now, GenerationId active, GenerationId next, ushort joinTag)
     {
         var hasDropped = false;
         for (var i = _held.Count - 1; i >= 0; i--)
@@ -89,7 +104,8 @@ internal sealed class Keyring
             generation.Retire(now);
             if (generation == Active || generation.Id == active || generation.Id == next)
                 _held[i] = (generation, now);
-            else if (now - neededAt >= Farewell)
+            // Until another is in use, only that one tells the next start which secret stands.
+            else if (now - neededAt >= Farewell && (Active is not null || generation.JoinTag != joinTag || generation != NewestWithJoinKey))
                 hasDropped = Drop(i);
         }
         return hasDropped;

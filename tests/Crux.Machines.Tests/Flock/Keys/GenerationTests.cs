@@ -56,11 +56,11 @@ public sealed class GenerationTests
         ring.Add(Now, old);
         ring.Activate(Now, old);
         ring.Add(Now, young);
-        ring.Tick(Now, old.Id, young.Id);
+        ring.Tick(Now, old.Id, young.Id, joinTag: 0);
         ring.Activate(Now, young);
-        Assert.False(ring.Tick(Now + Keyring.Farewell - TimeSpan.FromTicks(1), young.Id, default));
+        Assert.False(ring.Tick(Now + Keyring.Farewell - TimeSpan.FromTicks(1), young.Id, default, joinTag: 0));
         Assert.NotNull(ring.Find(old.Id));
-        Assert.True(ring.Tick(Now + Keyring.Farewell, young.Id, default));
+        Assert.True(ring.Tick(Now + Keyring.Farewell, young.Id, default, joinTag: 0));
         Assert.Null(ring.Find(old.Id));
         Assert.Equal(new byte[Generation.SecretBytes], old.Secret.ToArray());
     }

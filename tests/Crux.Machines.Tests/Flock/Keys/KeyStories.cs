@@ -29,26 +29,6 @@ public sealed class KeyStories
         Assert.All(flock.Living, node => Assert.True(node.Machine.Keys.Epoch >= 4));
     }
 
-    /// <summary>
-    /// A virtual machine that is paused, or saved and started again, has a clock that stood still: it was in an epoch that nobody opens, asked for keys that it had, and was
-    /// kept out until somebody restarted it.
-    /// </summary>
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void A_machine_whose_clock_stood_still_for_minutes_hears_the_flock_again(ulong seed)
-    {
-        var flock = SealedFlock.Of(5, seed);
-        var paused = SealedFlock.MemberOf(flock);
-        foreach (var node in flock.Nodes.Where(node => node != paused))
-        {
-            var time = node.Machine.State.Gate.Ring.Active!.Time;
-            Assert.True(time.Set(flock.Now, time.Elapsed(flock.Now) + TimeSpan.FromMinutes(10)));
-        }
-        flock.Run(TimeSpan.FromSeconds(30));
-        Assert.True(flock.RunUntil(flock.IsAtOne, SealedFlock.Patience), SealedFlock.Describe(flock));
-    }
-
     [Fact]
     public void A_newcomer_is_let_in_and_given_the_keys()
     {

@@ -128,7 +128,7 @@ public sealed class ReplacedSecretStories
         Assert.All(flock.Living, node => Assert.Equal(before, node.Machine.Keys.SecretTag));
     }
 
-    private static void Replace(TestFlock flock, byte[] secret)
+    internal static void Replace(TestFlock flock, byte[] secret)
     {
         var leader = SealedFlock.LeaderOf(flock);
         SealedFlock.Place(flock, leader, OrderKind.ReplaceSecret, leader.Machine.OfferSecret(flock.Now, secret)!.Payload.ToArray());
