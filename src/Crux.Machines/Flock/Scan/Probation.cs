@@ -72,7 +72,7 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
     private bool _isOut;
     private int _sent;
     private int _answered;
-    private int _turn;
+    private uint _turn;
 
     /// <summary>It is being found out, or it is so: no word against this node is answered by a new life.</summary>
     public bool IsUnderWay => _verdict is not null;
@@ -111,13 +111,16 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
         if (!IsUnderWay || state.Now < _provesFrom)
             return;
         for (var i = 0; i < HellosPerRound; i++, _sent++)
-            introductions.Hello(_asked[_turn++ % _asked.Count], Reach.Proven);
+            introductions.Hello(_asked[(int)(_turn++ % _asked.Count)], Reach.Proven);
     }
 
     private int Against => _words.Values.Count(isOut => isOut);
 
     // By those that answer at all: the others that are asked may be dead.
     private bool IsAnsweredBadly => _answered * _asked.Count < Well * _sent * _words.Count;
+
+    // While it is out it hears of nobody's death: in the end those who answer have to do.
+    private bool IsProved => _answered >= Well * _sent || (_rest == LongestRest && _words.Count > 0 && !IsAnsweredBadly);
 
     // Others remember that it was out, and want a long proof now; a life that it took without one would only be put off there, and then come in unproved.
     private bool IsWary => state.Now < _waryUntil || WasCalledMute;
@@ -255,7 +258,7 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
         }
         else if (state.Now - _provesFrom >= (_rest > FirstRest && _proof + Margin < LaterProof ? LaterProof : _proof + Margin))
         {
-            if (_answered >= Well * _sent)
+            if (IsProved)
             {
                 End(isOver: true);
                 return;

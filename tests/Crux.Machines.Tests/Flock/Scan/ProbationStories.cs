@@ -25,6 +25,26 @@ public sealed class ProbationStories
         Assert.True(flock.IsAtOne(), DiscoveryStories.Describe(flock));
     }
 
+    /// <summary>One answer in four failed every proof, and was enough for it neither to give up nor to judge the dead.</summary>
+    [Theory, InlineData(5, 3), InlineData(8, 5)]
+    public void Where_most_members_die_while_it_is_out_the_node_proves_itself_to_the_rest(int count, int deaths)
+    {
+        var flock = DepartureStories.Settled(count, 1);
+        var late = flock.Nodes[^1];
+        late.IsFrozen = true;
+        flock.Run(TimeSpan.FromSeconds(10));
+        late.IsFrozen = false;
+        Assert.True(flock.RunUntil(() => late.Events.Exists(entry => entry.News is SelfEvicted), TimeSpan.FromSeconds(5)));
+        // So that it begins its proof anew.
+        late.IsDeaf = true;
+        flock.Run(TimeSpan.FromSeconds(1.5));
+        late.IsDeaf = false;
+
+        flock.Nodes[..deaths].ForEach(node => node.IsDead = true);
+
+        Assert.True(flock.RunUntil(flock.IsAtOne, TimeSpan.FromMinutes(3)), DiscoveryStories.Describe(flock));
+    }
+
     /// <summary>While it rests it asks nobody, and half a minute without an answer is no proof that nobody is there.</summary>
     [Theory]
     [InlineData(1)]
