@@ -183,8 +183,26 @@ public sealed class MergeStories
         Assert.True(flock.RunUntil(() => flock.Living.All(node => node.View.Members.Length == 19), TimeSpan.FromSeconds(15)), DiscoveryStories.Describe(flock));
         foreach (var node in flock.Nodes.Skip(11))
             node.Island = 1;
-        flock.Run(TimeSpan.FromSeconds(75));
+        // Also when that eviction is forgotten.
+        flock.Run(flock.Options.TombstoneLife + TimeSpan.FromSeconds(75));
         Assert.All(flock.Living, node => Assert.Equal(19, node.View.Members.Length));
+    }
+
+    /// <summary>Who came later learnt of both its addresses at once, and showed the higher one.</summary>
+    [Fact]
+    public void A_node_that_moved_during_a_split_is_shown_where_it_lives()
+    {
+        var flock = DepartureStories.Settled(20, 1);
+        var mover = flock.Nodes[19];
+        flock.Nodes[8..].ForEach(node => node.IsDead = true);
+        flock.Run(TimeSpan.FromSeconds(20));
+        var moved = flock.Start(9, identity: 20);
+        flock.Run(TimeSpan.FromSeconds(20));
+
+        flock.Start(30);
+        flock.Run(TimeSpan.FromSeconds(20));
+
+        Assert.All(flock.Living, node => Assert.Equal(moved.Address, node.View.Find(mover.Id)?.Address));
     }
 
     /// <summary>Whoever is told of a member's end asks it, and believes what it was told where no answer comes: also where the member has answered others long since.</summary>

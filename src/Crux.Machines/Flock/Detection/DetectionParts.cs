@@ -34,6 +34,7 @@ internal sealed class DetectionParts
         _laggards = new Laggards(state);
         Detector = new Detector(state, _questions, alarms, observers, _loss, _ears, hearing, test, Pulse, inquest, survey, Jury, _laggards);
         _beats = new Beats(state, observers, _loss, hearing, _laggards);
+        census.Refuted = member => Estrangement.Test(member, _state.Now, _questions);
     }
 
     public Detector Detector { get; }

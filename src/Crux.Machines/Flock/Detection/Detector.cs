@@ -64,7 +64,7 @@ internal sealed class Detector
             foreach (var subject in _observers.Beating)
             {
                 if (subject.Rank < Observers.BeatObservers && !_doubts.Has(subject.Address))
-                    due = Instant.Min(due, Instant.Max(DoubtDue(subject, window), _state.JudgesFrom));
+                    due = Instant.Min(due, Instant.Max(subject.DoubtDue(window), _state.JudgesFrom));
             }
             foreach (var doubt in _doubts.All)
                 due = Instant.Min(due, doubt.NextStep);
@@ -153,7 +153,7 @@ internal sealed class Detector
     // Those that should have had its beats may have died with it: then nobody else misses it.
     private void OnFound(NetAddress silent)
     {
-        if (!_state.Judges || _state.View.FindLive(silent) is not { Record.Status: RecordStatus.Alive } slot || slot.Rank == Slot.NotObserved)
+        if (!_state.Judges || _state.View.FindLive(silent) is not { Record.Status: RecordStatus.Alive } slot || slot.Rank == Slot.NotObserved || HasRespite(slot))
             return;
         var doubt = Begin(slot, isTrial: false);
         if (doubt.SharedAt is not null || doubt.IsTrial)
@@ -165,6 +165,8 @@ internal sealed class Detector
     // An inquest is enough to know whom not to wait for. An alarm that others count needs the asking of an observer.
     private void OnSilent(Slot subject)
     {
+        if (HasRespite(subject))
+            return;
         var doubt = Begin(subject, isTrial: false);
         doubt.SharedAt ??= doubt.StartedAt;
         doubt.Ask(_state.Now, _ears);
@@ -205,7 +207,7 @@ internal sealed class Detector
             if (subject.Rank >= Observers.BeatObservers)
                 continue;
             primary++;
-            if (_state.Now >= DoubtDue(subject, window))
+            if (_state.Now >= subject.DoubtDue(window))
                 Begin(subject, isTrial: _past.IsMany(subject.Address)).IsPrivate = false;
             if (_doubts.Find(subject.Address) is not { SharedAt: not null, IsTrial: false } doubt)
                 continue;
@@ -218,11 +220,7 @@ internal sealed class Detector
             _inquest.Open(IsDeafSince(since) ? since : _state.Now);
     }
 
-    private static Instant DoubtDue(Slot subject, TimeSpan window)
-    {
-        var heard = subject.HeardAt is { } at ? Instant.Max(at, subject.ObservedSince) : subject.ObservedSince;
-        return Instant.Max(heard + window, subject.TrustedUntil);
-    }
+    private bool HasRespite(Slot subject) => _state.Now < Estrangement.RespiteUntil(subject);
 
     private Doubt Begin(Slot subject, bool isTrial)
     {

@@ -15,7 +15,7 @@ internal sealed class Pulse(FlockState state, Mail mail, Observers observers, He
     /// <summary>The same for a node that runs late: many doubt it, and answering all makes it later.</summary>
     public static readonly TimeSpan LateAnswerPeriod = TimeSpan.FromMilliseconds(500);
 
-    private int _turn;
+    private uint _turn;
     private Instant _answerDue;
 
     public Instant Due { get; private set; } = state.Now + state.Random.Next(state.Options.BeatPeriod / Observers.BeatObservers);
@@ -30,7 +30,7 @@ internal sealed class Pulse(FlockState state, Mail mail, Observers observers, He
         if (Due <= state.Now)
             Due = state.Now + third;
         if (observers.BeatTargets is { Length: > 0 } targets)
-            Send(targets[_turn++ % targets.Length]);
+            Send(targets[(int)(_turn++ % (uint)targets.Length)]);
     }
 
     /// <summary>Somebody doubts this node: all that watch it hear from it at once.</summary>

@@ -1,8 +1,7 @@
 namespace Crux.Machines.Flock.Detection;
 
 /// <summary>
-/// Whether this side of a partition may give the other one up. For now by count: more than half of the view as it was when the first fell
-/// silent. Once there are voters, theirs is the majority that counts, and this is where to ask them.
+/// Whether this side of a partition may give the other one up. By count: more than half of the view as it was when the first fell silent.
 /// </summary>
 internal sealed class Quorum(FlockState state)
 {
@@ -15,6 +14,7 @@ internal sealed class Quorum(FlockState state)
     private Instant? _splitAt;
     private Instant? _hereSince;
     private int _whole;
+    private List<NetAddress>? _struck;
     private (ulong Version, int Count) _neverHere;
 
     /// <summary>Looks anew; to be called each second. Without anybody unreachable there is nothing to decide.</summary>
@@ -23,7 +23,7 @@ internal sealed class Quorum(FlockState state)
         var view = state.View;
         if (view.ReachableCount == view.LiveCount)
         {
-            (_splitAt, _hereSince) = (null, null);
+            (_splitAt, _hereSince, _struck) = (null, null, null);
             if (state.IsSettled)
                 _whole = view.LiveCount;
             return;
@@ -33,7 +33,7 @@ internal sealed class Quorum(FlockState state)
             _neverHere = (view.Version, view.NeverHereCount);
         // Who comes back after long brings some that left meanwhile and are forgotten here. They are no loss, unless it is this node that came to others.
         var neverHere = _whole * 2 > view.ReachableCount ? _neverHere.Count : 0;
-        if (view.ReachableCount * 2 > view.LiveCount - neverHere + view.EvictedSince(_splitAt.Value - OneBlow))
+        if (view.ReachableCount * 2 > view.LiveCount - neverHere + CountEvicted(_splitAt.Value))
             _hereSince ??= state.Now;
         else
             _hereSince = null;
@@ -44,4 +44,13 @@ internal sealed class Quorum(FlockState state)
     /// are about to.
     /// </summary>
     public bool HasBeenHereFor(TimeSpan time) => _hereSince is { } since && state.Now - since >= time;
+
+    // Those of the same blow count for as long as the split lasts, which may be longer than their tombstones.
+    private int CountEvicted(Instant splitAt)
+    {
+        var evicted = state.View.EvictedSince(splitAt - OneBlow);
+        if (state.Now - splitAt >= OneBlow)
+            (_struck ??= [.. evicted]).RemoveAll(state.View.IsLive);
+        return evicted.Count() + (_struck?.Count(address => !state.View.TryGet(address, out _)) ?? 0);
+    }
 }

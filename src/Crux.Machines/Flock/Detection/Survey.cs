@@ -26,7 +26,7 @@ internal sealed class Survey(FlockState state, Questions questions, Ears ears)
     /// </summary>
     public static readonly TimeSpan FreshFor = TimeSpan.FromSeconds(2);
 
-    /// <summary>In each further round so many are asked again who have answered: where they don't either, this node is deaf, and the round says nothing.</summary>
+    /// <summary>In each further round so many are asked in turn, whether they have answered or not: where nothing comes, this node is deaf, and the round says nothing.</summary>
     public const int Controls = 3;
 
     /// <summary>Time between two rounds: an answer takes less, even of a busy machine.</summary>
@@ -39,7 +39,7 @@ internal sealed class Survey(FlockState state, Questions questions, Ears ears)
     private double _found;
     private Instant _roundAt;
     private int _round;
-    private int _control;
+    private uint _control;
     private bool _wasDeaf;
     private bool _askedAll;
     private bool _isNew;
@@ -129,7 +129,7 @@ internal sealed class Survey(FlockState state, Questions questions, Ears ears)
         (_wasDeaf, _roundAt) = (isDeaf, state.Now);
         _asked.RemoveAll(address => !state.View.TryGet(address, out var record) || record.Status != RecordStatus.Alive);
         Ask();
-        if (_round < Rounds && _silent.Count > 0 && !HasHeardNobodyForLong)
+        if (_round < Rounds && _silent.Count > 0 && !HasHeardNobodyForLong && !HasHeardFewForLonger)
             return;
         (IsOpen, _isNew) = (false, true);
         // Those already found beyond a split are not asked, and still are a part of it: else what is left of one would seem few.
@@ -140,6 +140,9 @@ internal sealed class Survey(FlockState state, Questions questions, Ears ears)
 
     // For so long that its own ears can't be the cause: it is the others that are gone, all of them.
     private bool HasHeardNobodyForLong => state.Now - state.HeardAt >= state.Pace.MaxProbeTime && state.Now - OpenedAt >= RoundPeriod * Rounds;
+
+    // On an island of two or three a word comes now and then, and hardly ever in two rounds in a row.
+    private bool HasHeardFewForLonger => state.Now - OpenedAt >= 2 * state.Pace.MaxProbeTime && _silent.Count > Inquest.SmallPart * _asked.Count;
 
     private void Ask()
     {
@@ -155,7 +158,7 @@ internal sealed class Survey(FlockState state, Questions questions, Ears ears)
         // Some that are well, or, while none answers, some of those that don't: the first word of anybody ends the deafness.
         for (var i = 0; i < Controls && (_round > 0 || _wasDeaf) && _round < Rounds && _silent.Count > 0; i++)
         {
-            if (state.View.FindLive(_asked[_control++ % _asked.Count]) is { } slot)
+            if (state.View.FindLive(_asked[(int)(_control++ % _asked.Count)]) is { } slot)
                 questions.Probe(slot);
         }
     }

@@ -66,6 +66,9 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
     /// <summary>What is said of this node, and who brought it: true where it is found out first whether it was evicted.</summary>
     public Func<MemberRecord, NetAddress, bool>? AsksFirst { get; set; }
 
+    /// <summary>Told of an acquaintance that has answered bad news with a new life.</summary>
+    public Action<Slot>? Refuted { get; set; }
+
     /// <summary>When the view last changed.</summary>
     public Instant ChangedAt { get; private set; } = state.Now;
 
@@ -232,6 +235,8 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
             // Shown under its last boot's name until this one's blob has come.
             if (!before.IsSameBoot(record) && record.IsLive)
                 state.WantBlob(met);
+            else if (record.Status == RecordStatus.Alive && !state.IsMe(record))
+                Refuted?.Invoke(met);
         }
         if (before.Status == RecordStatus.Alive && wasLive && record.Status == RecordStatus.Evicted)
             Relapses.Note(record);

@@ -64,6 +64,9 @@ internal sealed class Slot(MemberRecord record, Instant now)
     /// <summary>When it last answered bad news of itself with a higher incarnation.</summary>
     public Instant? RefutedAt { get; set; }
 
+    /// <summary>How often it did so in a row without a word to this node; see <see cref="Estrangement"/>.</summary>
+    public int UnheardRefutations { get; private set; }
+
     /// <summary>What others say became of it, until it had time to refute.</summary>
     public MemberRecord? Hearsay { get; set; }
 
@@ -99,6 +102,13 @@ internal sealed class Slot(MemberRecord record, Instant now)
     /// <summary>It lived a moment ago: whoever finds it silent now has not listened for a window.</summary>
     public bool HasJustRefuted(FlockState state) => RefutedAt is { } at && state.Now - at < state.Options.SilenceWindow;
 
+    /// <summary>When its silence raises a doubt, where it should be heard within <paramref name="window"/>.</summary>
+    public Instant DoubtDue(TimeSpan window)
+    {
+        var heard = HeardAt is { } at ? Instant.Max(at, ObservedSince) : ObservedSince;
+        return Instant.Max(heard + window, Instant.Max(TrustedUntil, Estrangement.RespiteUntil(this)));
+    }
+
     public static ulong KeyOf(MemberRecord record) => Mix.Two(record.Salt, Mix.Of(record.Address));
 
     /// <summary>Nothing is lost with it.</summary>
@@ -110,6 +120,8 @@ internal sealed class Slot(MemberRecord record, Instant now)
     internal void Take(MemberRecord record, Instant now)
     {
         var isSameBoot = record.IsSameBoot(Record);
+        if (record.IsLive && isSameBoot && record.Incarnation > Record.Incarnation)
+            (UnheardRefutations, RefutedAt) = (Estrangement.CountWithNext(this, now), now);
         if (!isSameBoot || !Record.IsLive)
         {
             Since = now;
@@ -119,8 +131,6 @@ internal sealed class Slot(MemberRecord record, Instant now)
             HearsPoorly = false;
             Rank = NotObserved;
         }
-        if (record.IsLive && isSameBoot && record.Incarnation > Record.Incarnation)
-            RefutedAt = now;
         if (!isSameBoot)
         {
             RefutedAt = null;

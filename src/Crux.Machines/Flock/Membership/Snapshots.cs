@@ -138,6 +138,8 @@ internal sealed class Snapshots
         var (one, other) = (_state.View.Find(first.Record.Address)!, _state.View.Find(second.Record.Address)!);
         if (_state.IsMe(one) || _state.IsMe(other))
             return _state.IsMe(one) ? first : second;
+        if (first.Record.Status != second.Record.Status)
+            return first.Record.Status == RecordStatus.Alive ? first : second;
         return one.Since > other.Since ? first : second;
     }
 

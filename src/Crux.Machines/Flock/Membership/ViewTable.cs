@@ -242,10 +242,10 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
         return true;
     }
 
-    /// <summary>How many were evicted since then, and are not back. A walk over the tombstones.</summary>
-    public int EvictedSince(Instant since) =>
-        _burials.Count(burial => burial.At >= since && TryGet(burial.Address, out var record)
-            && record.Status == RecordStatus.Evicted && record.Incarnation == burial.Incarnation);
+    /// <summary>Where members were evicted since then, and are not back. A walk over the tombstones.</summary>
+    public IEnumerable<NetAddress> EvictedSince(Instant since) =>
+        _burials.Where(burial => burial.At >= since && TryGet(burial.Address, out var record)
+            && record.Status == RecordStatus.Evicted && record.Incarnation == burial.Incarnation).Select(burial => burial.Address);
 
     /// <summary>Members beyond a partition that were never here: others told of them as that. A walk over the blocks.</summary>
     public int NeverHereCount => Blocks.Sum(static block => block.Partings is { } partings ? partings.NeverHere.And(block.Live).Without(block.Reachable).Count : 0);
