@@ -38,10 +38,11 @@ public sealed partial class FlockSimulation
         var birth = PastSealing.Write(uuid, credentials, operatorKey, operatorKey);
         var added = AddNodes(count, credentials);
         _flocks.Add(credentials);
-        foreach (var node in added)
+        foreach (var (node, vote) in added.Zip(PastSealing.WriteVotes(uuid, [.. added.Select(node => (_nodes[node].Id, _nodes[node].Address))])))
         {
             _nodes[node].Flock = _flocks.Count - 1;
             _nodes[node].Disk.Put(DurableKind.Birth, birth);
+            _nodes[node].Disk.Put(DurableKind.Vote, vote);
         }
         return added;
     }

@@ -14,6 +14,9 @@ public sealed record Step(StepKind Kind, int Line)
     /// <summary>Whom it is about.</summary>
     public NodePick Nodes { get; init; } = NodePick.All;
 
+    /// <summary>From whom a cut parts them; null: from all others.</summary>
+    public NodePick? From { get; init; }
+
     /// <summary>How long it lasts; null: until something else ends it.</summary>
     public TimeSpan? For { get; init; }
 

@@ -26,6 +26,8 @@ internal static class StepReader
         step = ReadMore(section, step, network);
         if (TakesNodes(kind))
             step = step with { Nodes = NodePickReader.Read(section, "nodes", StandardNodes(kind), racks, flocks) };
+        if (kind is StepKind.Partition or StepKind.OneWay && NodePickReader.Read(section, "from", NodePick.All, racks, flocks) is var from && from != NodePick.All)
+            step = step with { From = from };
         section.End($"the step '{word}'");
         return step;
     }

@@ -13,6 +13,8 @@ public sealed class EmptyPassTests
     [InlineData("node3 does not run", """{ "do": "await" }, { "do": "crash", "nodes": [3] }, { "do": "leave", "nodes": [2, 3] }""")]
     [InlineData("there was no node", """{ "do": "await" }, { "do": "powerOn", "nodes": "all" }""")]
     [InlineData("nobody to cut them off from", """{ "do": "await" }, { "do": "partition", "nodes": "first:6" }""")]
+    [InlineData("'from' comes to 0", """{ "do": "await" }, { "do": "partition", "nodes": "first:3", "from": [1] }""")]
+    [InlineData("'from' comes to 2", """{ "do": "await" }, { "do": "oneWay", "nodes": 3, "from": 3 }""")]
     [InlineData("this is for 7 nodes, and there were 6", """{ "do": "await" }, { "do": "starve", "nodes": "first:7" }""")]
     [InlineData("not rest within 1 s: no node runs but outcasts", """{ "do": "await" }, { "do": "loss", "nodes": "all", "inbound": 0.6 }, { "do": "await", "within": "1s" }""")]
     [InlineData("at the end no node runs", """{ "do": "await" }, { "do": "crash", "nodes": "all" }""")]

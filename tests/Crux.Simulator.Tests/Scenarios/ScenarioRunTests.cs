@@ -15,6 +15,7 @@ public sealed class ScenarioRunTests
     [InlineData("partition-heal", 40)]
     [InlineData("staged-racks", 80)]
     [InlineData("late-switch", 60)]
+    [InlineData("dead-link", 30)]
     [InlineData("latecomer", 60)]
     [InlineData("half-crash", 40)]
     [InlineData("leader-pause", 60)]
@@ -26,6 +27,7 @@ public sealed class ScenarioRunTests
     [InlineData("crash-links", 12)]
     [InlineData("address-reuse", 30)]
     [InlineData("cross-wired", 40)]
+    [InlineData("cross-wired-sealed", 100)]
     [InlineData("garbage-flood", 10)]
     [InlineData("cold-1k-aes", 40)]
     [InlineData("cold-1k-ipv6", 60)]
@@ -48,6 +50,19 @@ public sealed class ScenarioRunTests
         Assert.Equal(times, result.LeaderChanges);
         // Not at once: who steps down has ended its lease by then. Nor does anybody wait for one to run out.
         Assert.All(result.Awaited.Where(awaited => awaited.Name is "second" or "third"), awaited => Assert.InRange(awaited.Seconds!.Value, 0.01, 1));
+    }
+
+    /// <summary>Found by these seeds: a survey never ended, and one of the two showed all three hundred as alive.</summary>
+    [Theory, InlineData(2), InlineData(3)]
+    public void Two_that_are_cut_off_together_find_that_out(ulong seed) =>
+        AssertHeld(new ScenarioRun(ScenarioLibrary.Read("small-island"), seed).Run(TestContext.Current.CancellationToken));
+
+    [Theory, InlineData("[1]", 0), InlineData("\"all\"", 1)]
+    public void A_cut_parts_nodes_only_from_those_that_it_names(string from, int leastChanges)
+    {
+        var text = $$"""{ "nodes": 8, "timeline": [{ "do": "await" }, { "do": "partition", "nodes": [0], "from": {{from}} }], "expect": { "rest": false } }""";
+        var result = new ScenarioRun(ScenarioReader.Read("cut.json", Encoding.UTF8.GetBytes(text)), 1).Run(TestContext.Current.CancellationToken);
+        Assert.Equal(leastChanges, Math.Min(result.ViewChanges!.Value, 1));
     }
 
     /// <summary>In so many blocks of one member each views are compared at once and more often; otherwise this takes over two seconds.</summary>

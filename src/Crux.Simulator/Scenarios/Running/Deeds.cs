@@ -58,11 +58,8 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
             case StepKind.CrossWire:
                 world.PutOnWire(Enumerable.Range(0, world.Count), 0);
                 break;
-            case StepKind.Partition:
-                Cut(nodes, bothWays: true);
-                break;
-            case StepKind.OneWay:
-                Cut(nodes, bothWays: false);
+            case StepKind.Partition or StepKind.OneWay:
+                Cut(step, nodes);
                 break;
             default:
                 foreach (var node in nodes)
@@ -179,12 +176,13 @@ internal sealed class Deeds(FlockSimulation world, NodePicker picker, SeededRand
         return added.Index;
     }
 
-    private void Cut(IReadOnlyList<int> nodes, bool bothWays)
+    private void Cut(Step step, IReadOnlyList<int> nodes)
     {
-        var inside = nodes.ToHashSet();
-        int[] others = [.. Enumerable.Range(0, world.Count).Where(node => !inside.Contains(node))];
+        var others = picker.PickBeyond(step, nodes);
+        if (step.From is not null && others.Length < (step.From.Kind == NodePickKind.Some ? step.From.Count : 1))
+            Refuse(step, string.Create(CultureInfo.InvariantCulture, $"beside those that are cut off, 'from' comes to {others.Length} of the nodes"));
         world.Cut(nodes, others);
-        if (bothWays)
+        if (step.Kind == StepKind.Partition)
             world.Cut(others, nodes);
     }
 

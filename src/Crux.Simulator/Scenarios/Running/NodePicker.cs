@@ -15,6 +15,13 @@ internal sealed class NodePicker(FlockSimulation world, SeededRandom random)
         return picked;
     }
 
+    /// <summary>Those from whom a cut parts <paramref name="inside"/>.</summary>
+    public int[] PickBeyond(Step step, IReadOnlyList<int> inside)
+    {
+        var near = inside.ToHashSet();
+        return [.. Find(step.From ?? NodePick.All, node => node.IsRunning && !near.Contains(node.Index)).Except(near)];
+    }
+
     private IReadOnlyList<int> Find(NodePick pick, Func<SimulatedNode, bool> fits) => pick.Kind switch
     {
         NodePickKind.Some => ByChance((int)pick.Count, fits),
