@@ -18,19 +18,21 @@ public sealed class StoppedClockStories
 
     /// <summary>Who can read its leader takes nobody's word for a later time, and the others can't go back.</summary>
     [Fact]
-    public void Where_those_are_most_voters_new_keys_bring_the_others_back()
+    public void Where_those_are_the_leader_and_most_voters_new_keys_bring_the_others_back()
     {
-        var flock = AfterPause(seed: 1, nodes: 5, paused: 4, TimeSpan.FromMinutes(10));
+        var flock = AfterPause(seed: 1, nodes: 5, paused: 4, TimeSpan.FromMinutes(10), withLeader: true);
+        Assert.Equal(2, flock.Nodes.DistinctBy(node => node.Machine.Keys.Epoch).Count());
 
         SealedFlock.Place(flock, SealedFlock.LeaderOf(flock), OrderKind.RotateKeys);
 
         AssertWhole(flock);
     }
 
-    private static TestFlock AfterPause(ulong seed, int nodes, int paused, TimeSpan pause)
+    private static TestFlock AfterPause(ulong seed, int nodes, int paused, TimeSpan pause, bool withLeader = false)
     {
         var flock = SealedFlock.Of(nodes, seed);
-        foreach (var node in flock.Nodes.Skip(paused))
+        var leader = SealedFlock.LeaderOf(flock);
+        foreach (var node in flock.Nodes.OrderBy(node => withLeader ? node != leader : node == leader).Skip(paused))
         {
             var time = node.Machine.State.Gate.Ring.Active!.Time;
             Assert.True(time.Set(flock.Now, time.Elapsed(flock.Now) + pause));
