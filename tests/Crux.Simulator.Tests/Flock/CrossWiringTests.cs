@@ -32,6 +32,10 @@ public sealed class CrossWiringTests
         TestContext.Current.SendDiagnosticMessage($"{Seeds} cross-wirings of 50 and 50: all alarmed after {slowest.TotalSeconds:F2} s at the latest.");
     }
 
+    /// <summary>Those above may meet before their first keys are in use.</summary>
+    [Theory, InlineData(1), InlineData(Grown + 1), InlineData(Grown + 2)]
+    public void Nor_do_two_that_have_keys_of_their_own(ulong seed) => CrossWire(seed, 50, withKeys: true);
+
     [Fact]
     public void A_sealed_flock_that_was_cut_in_two_heals()
     {
@@ -53,7 +57,7 @@ public sealed class CrossWiringTests
 
     private static ulong Asked(string variable, ulong usual) => ulong.TryParse(Environment.GetEnvironmentVariable(variable), out var asked) ? asked : usual;
 
-    private static TimeSpan CrossWire(ulong seed, int each)
+    private static TimeSpan CrossWire(ulong seed, int each, bool withKeys = false)
     {
         using var world = World(seed, 2 * each);
         Sealed(world, each, 7);
@@ -61,6 +65,8 @@ public sealed class CrossWiringTests
         var (left, right) = (Enumerable.Range(0, each).ToList(), Enumerable.Range(each, each).ToList());
         world.Cut(left, right);
         world.Cut(right, left);
+        var keyed = 0;
+        world.Witness = (_, _, news) => keyed += news is KeysInUse ? 1 : 0;
         if (seed <= Grown)
         {
             PowerOn(world);
@@ -74,6 +80,8 @@ public sealed class CrossWiringTests
             Until(world, () => world.Unrest(), TimeSpan.FromSeconds(30));
             world.Run(TimeSpan.FromMilliseconds(seed * 7 % 3_000));
         }
+        if (withKeys)
+            Until(world, () => keyed == 2 * each ? null : $"{keyed} of {2 * each} have keys", TimeSpan.FromMinutes(10));
         var alarmed = new HashSet<int>();
         world.Witness = (_, node, news) =>
         {
