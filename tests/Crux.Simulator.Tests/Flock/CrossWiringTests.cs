@@ -81,7 +81,7 @@ public sealed class CrossWiringTests
             world.Run(TimeSpan.FromMilliseconds(seed * 7 % 3_000));
         }
         if (withKeys)
-            Until(world, () => keyed == 2 * each ? null : $"{keyed} of {2 * each} have keys", TimeSpan.FromMinutes(10));
+            Until(world, () => keyed == 2 * each ? null : $"{keyed} of {2 * each} have keys", TimeSpan.FromSeconds(10));
         var alarmed = new HashSet<int>();
         world.Witness = (_, node, news) =>
         {

@@ -63,6 +63,7 @@ internal sealed class OrderExchange(FlockState state, Mail mail, OrderBook book,
     private int _fewestReached = 1;
     private uint _lifeSeen;
     private bool _wasStale;
+    private bool _asksGranter;
 
     public Instant Due => Instant.Min(_underWay.Count == 0 ? Instant.Never : _pushDue, _compareDue);
 
@@ -95,7 +96,7 @@ internal sealed class OrderExchange(FlockState state, Mail mail, OrderBook book,
         _sizeSeen = size;
         var isEager = state.Now < _eagerUntil || IsStale;
         // Where nobody ever gave an order, nothing is asked but by those who have just found others.
-        if ((isEager || book.Digest != 0) && Anybody() is { } peer)
+        if ((isEager || book.Digest != 0) && (Granter() ?? Anybody()) is { } peer)
             Compare(peer, IsStale ? QuestionOfStale : Question);
         var period = IsStale ? EagerPeriod : book.Digest == 0 ? EmptyPeriod : isEager ? EagerPeriod : QuietPeriod;
         _compareDue = state.Now + (period / 2) + state.Random.Next(period);
@@ -202,7 +203,14 @@ internal sealed class OrderExchange(FlockState state, Mail mail, OrderBook book,
     }
 
     // It has keys, and may not know yet whom the operator shut out.
-    private bool IsStale => state.Gate.Ring.Active is not null && !state.Admission.IsCurrent;
+    private bool IsStale => !state.Admission.IsCurrent && (state.Gate.Ring.Active ?? state.Gate.Ring.Upcoming) is not null;
+
+    // While the first keys spread hardly anybody is current, but whoever granted them is. Every second time: it may have died.
+    private MemberRecord? Granter()
+    {
+        _asksGranter = IsStale && !_asksGranter;
+        return _asksGranter && state.Gate.Ring.Upcoming?.GrantedBy is { } granter && state.View.TryGetLive(granter, out var record) ? record : null;
+    }
 
     private MemberRecord? Anybody()
     {
@@ -225,7 +233,11 @@ internal sealed class OrderExchange(FlockState state, Mail mail, OrderBook book,
             message.UInt64(OrderBook.NameOf(order));
             count[0]++;
         }
-        mail.Send(peer, message);
+        // In the join tier whoever was shut out could say it, in any member's name.
+        if (what == AnswerOfCurrent && state.Gate.Ring.Upcoming is { } upcoming)
+            mail.SendUnder(upcoming, peer.Address, peer.Salt, message);
+        else
+            mail.Send(peer, message);
     }
 
     private void Send(MemberRecord peer, OperatorOrder order)

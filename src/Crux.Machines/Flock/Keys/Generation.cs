@@ -34,6 +34,9 @@ internal sealed class Generation
     /// </summary>
     public bool IsProven { get; set; }
 
+    /// <summary>The member that gave it to this boot; null where none did.</summary>
+    public NetAddress? GrantedBy { get; set; }
+
     /// <summary>The whole secret, to be sealed or kept on disk.</summary>
     public ReadOnlySpan<byte> Secret => _secret;
 

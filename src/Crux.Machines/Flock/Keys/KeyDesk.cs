@@ -60,7 +60,7 @@ internal sealed class KeyDesk
         var fileTag = default(ushort?);
         if (state.Memory.Of(DurableKind.Keys) is { } kept)
             Notice = KeyMemory.Read(state.Now, kept.Span, Ring, state.Admission, out fileTag);
-        (Ring.Lineage, _bookOnDisk) = (Notice?.Lineage ?? 0, state.Admission.Version);
+        (Ring.Lineage, Ring.Next, _bookOnDisk) = (Notice?.Lineage ?? 0, Notice?.Next ?? default, state.Admission.Version);
         orders.Recall();
         _doorway = new Doorway(state, hadKeys: Notice is not null);
         _keptNumber = Notice?.Newest ?? 0;
@@ -211,7 +211,7 @@ internal sealed class KeyDesk
         {
             MessageKind.KeyState => _news.OnState(Notice, from, header.Salt, ref reader),
             MessageKind.KeyNotice => OnNotice(ref reader),
-            MessageKind.KeyGrant => OnGrant(header.Salt, ref reader),
+            MessageKind.KeyGrant => OnGrant(record, ref reader),
             MessageKind.KeyHolds => _proofs.OnHolds(Notice, from, header, ref reader),
             MessageKind.KeyHeard => _proofs.OnHeard(Notice, ref reader),
             _ => false,
@@ -229,7 +229,7 @@ internal sealed class KeyDesk
         }
         if (_state.Now < _rotation.Due)
             return;
-        if (_rotation.Decide(_state.Now, fence, Believed, Ring, _orders.LastAsking, _orders.Outdating, _state.IsSettled, CountedMembers) is { } word)
+        if (_rotation.Decide(_state.Now, fence, Believed, Ring, _orders.LastAsking, _orders.Outdating, _state.IsSettled, _orders.CountedMembers) is { } word)
         {
             // It has asked around. Nobody can know better than who leads.
             _state.Admission.Confirm();
@@ -239,19 +239,6 @@ internal sealed class KeyDesk
             _news.AskAround(Notice);
         if (Notice is { Next.IsNone: false } notice && _onDisk.Next == notice.Next.Check)
             _rotation.NoteHolder(notice.Next, _state.Gate.Salt, _state.Options.MaxMembers);
-    }
-
-    private List<KeyMember> CountedMembers()
-    {
-        var members = new List<KeyMember>(_state.View.ReachableCount);
-        foreach (var record in _state.View.Reachable)
-        {
-            var blob = _state.View.BlobOf(record.Address);
-            // Whoever waits for approval may have met members when they had no keys, and is granted none.
-            if (blob is null || !(_orders.IsLeftOut(blob.Id) || (_state.Admission.Waits(blob.Id) && (_state.Admission.KnowsMembers || !_state.Gate.HasKeys(record.Salt)))))
-                members.Add(new KeyMember(record.Salt, record.Address, IsNamed: blob is not null));
-        }
-        return members;
     }
 
     private bool OnNotice(ref WireReader reader)
@@ -280,7 +267,7 @@ internal sealed class KeyDesk
 
     private void Adopt(KeyNotice notice)
     {
-        (Notice, Ring.Lineage) = (notice, notice.Lineage);
+        (Notice, Ring.Lineage, Ring.Next) = (notice, notice.Lineage, notice.Next);
         _proofs.StartOver();
         _news.Push();
         if (Lacks)
@@ -355,7 +342,7 @@ internal sealed class KeyDesk
         return true;
     }
 
-    private bool OnGrant(ulong from, ref WireReader reader)
+    private bool OnGrant(Membership.MemberRecord from, ref WireReader reader)
     {
         var isNext = reader.Byte() == 1;
         var notice = KeyNotice.Read(ref reader);
@@ -366,10 +353,11 @@ internal sealed class KeyDesk
         // What a stranger names would let it speak to this node as members do. What this node goes by it needs, though its maker was revoked since.
         if (id != Notice?.Active && !_choice.MayHaveMade(notice, Notice))
             return true;
-        var generation = _courier.Open(from, id, ref reader, out var isHonest);
+        var generation = _courier.Open(from.Salt, id, ref reader, out var isHonest);
         if (generation is null)
             return isHonest;
         var isNewcomer = Ring.Count == 0 && _keptNumber == 0 && generation.Id.Number > 1;
+        generation.GrantedBy = from.Address;
         Ring.Add(_state.Now, generation);
         // Who had the one before, or none where there was none, and has this one as it is made, missed nothing. So a flock's first keys spread as a tree.
         // Where it is sealed already, the operator may have said meanwhile whom to trust.

@@ -91,10 +91,25 @@ internal sealed class KeyOrders
     /// <summary>Whether every member can come to know the order with this sequence, or may have forgotten it.</summary>
     public bool Stands(ulong sequence) => IsAmong(_book.Standing, sequence);
 
-    /// <summary>Whether a rotation need not wait for this member: the operator said so, or shut it out.</summary>
-    public bool IsLeftOut(NodeId id) => _state.Admission.IsRevoked(id) || Excluded().Contains(id);
+    /// <summary>The members that a rotation waits for: all within reach, but those whom the operator excluded or does not let in.</summary>
+    public List<KeyMember> CountedMembers()
+    {
+        var (members, excluded, admission) = (new List<KeyMember>(_state.View.ReachableCount), Excluded().ToHashSet(), _state.Admission);
+        foreach (var record in _state.View.Reachable)
+        {
+            var blob = _state.View.BlobOf(record.Address);
+            if (blob is not null && (admission.IsRevoked(blob.Id) || excluded.Contains(blob.Id) || (admission.KnowsMembers && admission.Waits(blob.Id))))
+                continue;
+            // Whoever waits for approval may have met members when they had no keys, and is granted none. Once they have, it is rather an old member
+            // that this node did not know when approval began, as are most in a large flock.
+            var mayWait = blob is not null && admission.Waits(blob.Id) && !_state.Gate.HasKeys(record.Salt);
+            if (!mayWait || _state.Gate.Ring.Active is not null)
+                members.Add(new KeyMember(record.Salt, record.Address, IsKnown: blob is not null && !mayWait));
+        }
+        return members;
+    }
 
-    /// <summary>Those of whom the operator said so, with the last order to rotate or since.</summary>
+    /// <summary>Those for whom the operator said not to wait, with the last order to rotate or since.</summary>
     public IEnumerable<NodeId> Excluded()
     {
         for (var i = _book.Orders.Count - 1; i >= 0; i--)

@@ -21,6 +21,12 @@ internal sealed class Keyring
     /// <summary>The lineage by whose notices this node goes; 0 while there are none.</summary>
     public Id128 Lineage { get; set; }
 
+    /// <summary>What those notices name next.</summary>
+    public GenerationId Next { private get; set; }
+
+    /// <summary>That generation, where it is here and none is in use yet: all that tells members from others who have the flock file.</summary>
+    public Generation? Upcoming => Active is null && Find(Next) is { Time.IsKnown: true } next ? next : null;
+
     /// <summary>Since when frames other than handshakes have a generation's key.</summary>
     public Instant ActiveSince { get; private set; } = Instant.Never;
 

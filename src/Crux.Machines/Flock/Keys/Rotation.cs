@@ -137,7 +137,7 @@ internal sealed class Rotation(Func<uint, Generation> mint, Func<ulong, bool> or
         foreach (var member in members)
         {
             var isHolding = _holders.Contains(member.Salt);
-            if (!isHolding && !member.IsNamed && !waitsForNameless)
+            if (!isHolding && !member.IsKnown && !waitsForNameless)
                 continue;
             needed++;
             if (isHolding)

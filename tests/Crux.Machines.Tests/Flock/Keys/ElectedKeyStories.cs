@@ -29,6 +29,23 @@ public sealed class ElectedKeyStories
         AssertWhole(flock);
     }
 
+    /// <summary>A leader looks for orders once a second, and the rest takes less: time alone seldom hits a phase.</summary>
+    [Theory, InlineData(1, 0), InlineData(2, 0), InlineData(9, 0), InlineData(9, 1)]
+    public void So_it_does_where_the_leader_dies_when_so_many_hold_the_new_keys_and_so_many_use_them(int holding, int sealing)
+    {
+        var flock = Keyed(9, 3, 0.05);
+        var leader = LeaderOf(flock)!;
+        Rotate(flock, leader);
+        bool IsTime() => flock.Nodes.Count(node => node.Machine.State.Gate.Ring.Count == 2) >= holding && flock.Nodes.Count(node => node.Machine.KeyTime.Generation == 2) >= sealing;
+        flock.Filter = (from, _, _) => from != leader || !IsTime();
+        Assert.True(flock.RunUntil(IsTime, Patience), Describe(flock));
+        leader.IsDead = true;
+        Assert.All(flock.Living, node => Assert.Equal(1u, node.Machine.Keys.Generation));
+        Assert.True(flock.RunUntil(() => flock.Living.All(node => node.Machine.Keys is { Generation: > 1, Next: 0 }) && flock.IsAtOne(), Patience), Describe(flock));
+        flock.Run(TimeSpan.FromSeconds(90));
+        AssertWhole(flock);
+    }
+
     [Fact]
     public void A_node_that_slept_through_rotations_and_elections_is_let_in_again_by_its_key()
     {
