@@ -42,6 +42,9 @@ public sealed partial class FlockMachine
     /// <summary>The generation of keys that this node seals with, and the epoch in it, as of its last step; zeros while it is the join key alone.</summary>
     public (uint Generation, long Epoch) KeyTime => _state.Gate.Ring.Active is { } active ? (active.Id.Number, active.Time.At(_state.Now)) : default;
 
+    /// <summary>The boot that sealed a frame, as its header says.</summary>
+    public static ulong SaltOf(ReadOnlySpan<byte> frame) => Codec.FrameHeader.Read(frame).Salt;
+
     /// <summary>Until when this node may act as the one leader of its lineage; past where it never led.</summary>
     public Instant FencedUntil => _election.LeaseUntil;
 

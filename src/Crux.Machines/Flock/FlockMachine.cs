@@ -126,7 +126,7 @@ public sealed partial class FlockMachine : IDisposable
         _clones = new Clones(_state, mail, _census, cloneWatch) { Hello = to => _introductions.Hello(to, Reach.Proven), GoAside = GoAside };
         _introductions.Clones = _clones;
         _probation = new Probation(_state, _census, _leadership, _introductions);
-        (_introductions.Probation, _census.IsOut, _census.AsksFirst) = (_probation, () => _probation.IsUnderWay, _probation.AsksFirst);
+        (_introductions.Probation, _census.IsOnProbation, _census.AsksFirst) = (_probation, () => _probation.IsUnderWay, _probation.AsksFirst);
         _reception = new Reception(_state, _introductions, exchange, _exchanges, _blobs, new BlobAnswers(_state, mail), _herald, _census, _leadership, detection, _settlement, _goodbye, _orderExchange, _births, _foreigners, _attributes, _keys, _clones, _election);
         // By the order in which the parts are made here: each extent takes in those that follow its first (ADR 0044).
         Footprint = new Footprint(
@@ -339,6 +339,8 @@ public sealed partial class FlockMachine : IDisposable
         _leadership.Tick();
         _refounding.Tick();
         _election.Tick();
+        if (_election.SeeksVoters)
+            _roll.Want();
         _roll.Tick();
         _blobs.Tick();
         // Before the rumour of the same newcomer, which then is no news and goes no further.

@@ -128,6 +128,9 @@ internal sealed class FlockState
 
     public bool Abstains => Now < AbstainsUntil;
 
+    /// <summary>Whether most of those asked have evicted this node, and it has yet to prove that it is well.</summary>
+    public bool IsOut { get; set; }
+
     /// <summary>While it lies ahead, this node runs late, and says so with its beats.</summary>
     public Instant LateUntil { get; set; }
 

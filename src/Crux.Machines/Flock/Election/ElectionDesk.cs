@@ -71,6 +71,9 @@ internal sealed class ElectionDesk
     /// <summary>The highest term that this node has heard of anywhere.</summary>
     public ulong HighestTerm => Math.Max(Math.Max(_election.HighestTerm, _leadership.HighestTerm), Math.Max(_election.Memory.Term, _election.Memory.VoteTerm));
 
+    /// <summary>Whether this node votes, has another address than the others know, and no leader is there to tell them. They may have moved too.</summary>
+    public bool SeeksVoters => _state.Fence is null && _election.Memory.IsBorn && Roll.Places.HasMoved(_election.Memory.Set);
+
     public bool IsFenced => _election.IsFenced(_state.Now);
 
     // While it stood, this node outbid a rival, or yielded to one, in a later term than that in which it was then elected.

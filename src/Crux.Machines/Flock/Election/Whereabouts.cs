@@ -20,6 +20,17 @@ internal sealed class Whereabouts(FlockState state)
         ? voter.Address == state.Self.Address
         : state.View.TryGet(voter.Address, out var record) && record.Status == RecordStatus.Alive && (state.View.BlobOf(voter.Address)?.Id ?? voter.Id) == voter.Id;
 
+    /// <summary>Whether a set names this node, and at another address.</summary>
+    public bool HasMoved(VoterSet set)
+    {
+        foreach (var voter in set.Voters)
+        {
+            if (voter.Id == state.Id)
+                return !IsInPlace(voter);
+        }
+        return false;
+    }
+
     /// <summary>The address of a reachable voter; null where it is not to be found.</summary>
     public NetAddress? Find(Voter voter)
     {

@@ -268,7 +268,8 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     private WireWriter Begin(MessageKind kind)
     {
         var message = mail.Write(kind);
-        RecordCodec.WriteLife(ref message, state.Me.Record);
+        // Whoever has forgotten the eviction would take a living one in at its word.
+        RecordCodec.WriteLife(ref message, state.IsOut ? state.Me.Record with { Status = RecordStatus.Evicted } : state.Me.Record);
         state.Summarise().Write(ref message);
         return message;
     }

@@ -5,7 +5,7 @@ namespace Crux.Machines.Flock.Membership;
 
 /// <summary>
 /// Fetches the blobs of all members where all are needed: at the leader, whose steward has to know every reeve by its key, at those
-/// that will lead next, and where an operator asks who is there; and in a middling flock at everybody's leisure. In bulk: each request
+/// that will lead next, at a voter that seeks the others, and where an operator asks who is there; and in a middling flock at everybody's leisure. In bulk: each request
 /// names by bitmaps what is lacking, and whoever is asked shows what it has of that, at least itself.
 /// </summary>
 internal sealed class BlobRoll(FlockState state, Mail mail, BlobFetch blobs)

@@ -61,7 +61,7 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
     public Relapses Relapses { get; } = new(state);
 
     /// <summary>This node was evicted, or finds out whether: it takes no new life to answer what is said.</summary>
-    public Func<bool>? IsOut { get; set; }
+    public Func<bool>? IsOnProbation { get; set; }
 
     /// <summary>What is said of this node, and who brought it: true where it is found out first whether it was evicted.</summary>
     public Func<MemberRecord, NetAddress, bool>? AsksFirst { get; set; }
@@ -272,7 +272,7 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
     {
         var mine = state.Me.Record;
         if (record.Incarnation < mine.Incarnation || record.Incarnation > Ceiling(MaxUnknown, state.Me)
-            || (record.IsSameBoot(mine) && record.CompareTo(mine) <= 0) || IsOut?.Invoke() == true)
+            || (record.IsSameBoot(mine) && record.CompareTo(mine) <= 0) || IsOnProbation?.Invoke() == true)
             return;
         if (record.IsSameBoot(mine))
             state.Counters.Refutations++;

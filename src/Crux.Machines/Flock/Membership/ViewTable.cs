@@ -139,6 +139,9 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
         }
     }
 
+    /// <summary>Told of an address whose eviction is forgotten.</summary>
+    public Action<NetAddress>? Mourner { get; set; }
+
     /// <summary>Hears of every change of a record.</summary>
     public IViewWitness? Witness { get; set; }
 
@@ -370,6 +373,8 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
         if (!IsCurrent(address, incarnation))
             return;
         var block = FindBlock(BlockId.Of(address))!;
+        if (block[BlockId.SlotOf(address)].Status == RecordStatus.Evicted)
+            Mourner?.Invoke(address);
         Part(block, BlockId.SlotOf(address));
         block.Remove(BlockId.SlotOf(address));
         TombstoneCount--;

@@ -231,7 +231,8 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
     // well, where it was evicted.
     private void WriteHeld(ref WireWriter message, NetAddress other, ulong salt)
     {
-        var isHeld = state.View.TryGet(other, out var held);
+        // Who is out does not let on that it knows a member: that one would take it in without a join, or answer what it holds with a new life.
+        var isHeld = state.View.TryGet(other, out var held) && !(state.IsOut && held.IsLive);
         message.Byte(isHeld ? (byte)1 : (byte)0);
         if (!isHeld)
             return;

@@ -57,6 +57,9 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
     /// <summary>Where nobody answers for so long there is nobody to prove anything to.</summary>
     public static readonly TimeSpan GivesUpAfter = TimeSpan.FromSeconds(30);
 
+    /// <summary>Who is out for so long is sick: that is more than any proof, and less than others remember an eviction.</summary>
+    public static readonly TimeSpan Chronic = Relapses.Memory / 2;
+
     private readonly List<NetAddress> _asked = [];
     private readonly Dictionary<NetAddress, bool> _words = [];
     private MemberRecord? _verdict;
@@ -69,7 +72,6 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
     private Instant _heardAt;
     private Instant _roundDue;
     private Instant _waryUntil;
-    private bool _isOut;
     private int _sent;
     private int _answered;
     private uint _turn;
@@ -128,12 +130,14 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
     // Such a node hears of its eviction at once, and is answered as badly as one that is deaf.
     private bool WasCalledMute => state.Now - state.CalledMuteAt < GivesUpAfter;
 
+    private bool ReachesFew => 2 * state.View.ReachableCount < state.View.LiveCount;
+
     private bool IsNews(MemberRecord word) => word.IsSameBoot(state.Me.Record) && word.CompareTo(state.Me.Record) > 0;
 
     // Where it has lost most of the flock again, the first word may be of a fellow in sickness, who holds everybody for unreachable.
     // Only a member's counts: parts of a small flock that have evicted each other merge at once, and a stranger moves nobody's life.
     private bool IsWaryOf(MemberRecord word, NetAddress from) => IsWary && IsNews(word) && state.View.IsLive(from)
-        && (word.Status == RecordStatus.Evicted || (word.Status == RecordStatus.Unreachable && 2 * state.View.ReachableCount < state.View.LiveCount));
+        && (word.Status == RecordStatus.Evicted || (word.Status == RecordStatus.Unreachable && ReachesFew));
 
     // Who lives in another part of what was one flock speaks for that part only, also in the moment after it came back: there it is the usual merging.
     private bool IsOneOfMine(NetAddress from) => IsCompanion(from) || !state.View.Reachable.Any(member => IsCompanion(member.Address));
@@ -142,7 +146,7 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
 
     private void Begin(MemberRecord verdict, NetAddress from, TimeSpan proof)
     {
-        (_verdict, _proof, _rest, _isOut) = (verdict, proof, FirstRest, false);
+        (_verdict, _proof, _rest) = (verdict, proof, FirstRest);
         (_begunAt, _wordsFrom, _provesFrom, _answeredAt, _heardAt, _roundDue) = (state.Now, state.Now, state.Now, state.Now, state.Now, state.Now);
         (_sent, _answered) = (0, 0);
         _words.Clear();
@@ -154,6 +158,10 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
 
     private void AskSome()
     {
+        // Those of a rack that was cut off once more would speak for each other, and take lives that nobody else lets in.
+        var beyond = _proof > Relapses.FirstProof && ReachesFew ? state.View.Unreachable.ToList() : [];
+        for (var draw = 0; draw < Math.Min(beyond.Count, 2 * MaxAsked) && _asked.Count < MaxAsked; draw++)
+            Ask(beyond[state.Random.Next(beyond.Count)].Address);
         for (var draw = 0; draw < 2 * MaxAsked && _asked.Count < MaxAsked; draw++)
             Ask(state.View.AnyReachable(state.Random).Address);
         // Among few, one that chance leaves out can turn the majority.
@@ -181,7 +189,7 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
 
     private void Ask(NetAddress address)
     {
-        if (address != state.Self.Address && !_asked.Contains(address))
+        if (address != state.Self.Address && _asked.Count < MaxAsked && !_asked.Contains(address))
             _asked.Add(address);
     }
 
@@ -195,7 +203,8 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
         if (wasAsked && state.Now >= _provesFrom)
             _answered++;
         (_answeredAt, _heardAt) = (state.Now, state.Now);
-        _words[from] = held is { Status: RecordStatus.Evicted };
+        // A sickness may outlast the tombstone: who has forgotten this node does not say that it is well.
+        _words[from] = held is { Status: RecordStatus.Evicted } || (held is null && state.Now - _begunAt >= Chronic);
         if (held is { Status: RecordStatus.Evicted } verdict && verdict.CompareTo(_verdict!.Value) > 0)
             _verdict = verdict;
         _proof = TimeSpan.FromTicks(Math.Max(_proof.Ticks, proof.Ticks));
@@ -208,11 +217,11 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
         var isEnough = _words.Count >= Math.Min(EnoughWords, _asked.Count);
         if (2 * against <= _words.Count)
             DecideFor(asked, against, isEnough);
-        else if (!_isOut && !isEnough)
+        else if (!state.IsOut && !isEnough)
             End(asked >= (IsWary && IsAnsweredBadly ? GivesUpAfter : AskingTime));
-        else if (!_isOut)
+        else if (!state.IsOut)
             BeOut();
-        if (IsUnderWay && _isOut && state.Now - _heardAt >= GivesUpAfter)
+        if (IsUnderWay && state.IsOut && state.Now - _heardAt >= GivesUpAfter)
             End(isOver: true);
         Weigh();
     }
@@ -221,13 +230,13 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
     // before all had time to is asked anew.
     private void DecideFor(TimeSpan asked, int against, bool isEnough)
     {
-        var cutTime = _isOut || against > Few * _words.Count ? LongestCutTime : CutTime;
+        var cutTime = state.IsOut || against > Few * _words.Count ? LongestCutTime : CutTime;
         if (asked < cutTime)
             return;
         if (_wordsFrom - _begunAt < cutTime)
             AskAnew();
         else
-            End(isEnough || (!_isOut && asked >= AskingTime));
+            End(isEnough || (!state.IsOut && asked >= AskingTime));
     }
 
     private void AskAnew()
@@ -238,18 +247,17 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
 
     private void BeOut()
     {
-        _isOut = true;
+        state.IsOut = true;
         leadership.Resign();
         state.Raise(new SelfEvicted(_proof, WasCalledMute));
     }
 
     private void Weigh()
     {
-        if (!IsUnderWay || !_isOut)
+        if (!IsUnderWay || !state.IsOut)
             return;
         // What it takes for silence of others is its own being out.
-        if (state.Now - _answeredAt < GivesUpAfter / 2)
-            state.AbstainsUntil = state.Now + state.Options.BeatPeriod;
+        state.AbstainsUntil = state.Now + state.Options.BeatPeriod;
         if (state.Now < _provesFrom)
             return;
         if (state.Now - _answeredAt >= LongestGap && state.Now - _provesFrom >= LongestGap)
@@ -272,7 +280,6 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
     private void BeginProof(TimeSpan rest)
     {
         (_provesFrom, _sent, _answered) = (state.Now + rest, 0, 0);
-        _answeredAt = Instant.Max(_answeredAt, _provesFrom - GivesUpAfter / 2);
         // Nobody answers who is not asked.
         _heardAt += rest;
     }
@@ -284,8 +291,9 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
             return;
         var verdict = _verdict!.Value;
         _verdict = null;
-        if (_isOut || 2 * Against > _words.Count)
+        if (state.IsOut || 2 * Against > _words.Count)
             _waryUntil = state.Now + Relapses.Memory;
+        state.IsOut = false;
         census.Refute(verdict);
         foreach (var member in _asked)
             introductions.Hello(member, Reach.Proven);

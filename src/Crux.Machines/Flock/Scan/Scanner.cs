@@ -53,6 +53,7 @@ internal sealed class Scanner
     private readonly AddressSweep _sweep;
     private readonly TokenBucket _fast;
     private readonly TokenBucket _slow;
+    private LongLost? _longLost;
     private bool _isSlow;
     private readonly Queue<(Instant Due, ulong Passed)> _samples = new();
     private Instant _sampleDue = Instant.Never;
@@ -81,6 +82,7 @@ internal sealed class Scanner
         _stepDue = state.Now;
         _healDue = state.Now + state.Random.Next(HealPeriod);
         _contacts = state.Options.Contacts.IsEmpty ? null : new ContactCalls(state, contacts, callbacks);
+        state.View.Mourner = address => (_longLost ??= new LongLost(_state)).Add(address);
     }
 
     /// <summary>How often the group has covered the ranges, as far as this node can tell: what could have been answered by now.</summary>
@@ -91,7 +93,7 @@ internal sealed class Scanner
         get
         {
             var due = Instant.Min(_sampleDue, Instant.Min(HasLost ? _healDue : Instant.Never, _callbacks.Due));
-            due = Instant.Min(due, _contacts?.Due ?? Instant.Never);
+            due = Instant.Min(due, Instant.Min(_contacts?.Due ?? Instant.Never, _longLost?.Due ?? Instant.Never));
             return _sweep.Count == 0 ? due : Instant.Min(due, HasBackedOff ? _slow.NextAt(_state.Now) : Instant.Max(_stepDue, _fast.NextAt(_state.Now)));
         }
     }
@@ -119,6 +121,7 @@ internal sealed class Scanner
         }
         _callbacks.Tick(_introductions);
         _contacts?.Tick(_introductions);
+        _longLost?.Tick(_introductions);
         if (_sweep.Count == 0)
             return;
         Account();
