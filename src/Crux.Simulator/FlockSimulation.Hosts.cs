@@ -182,15 +182,15 @@ public sealed partial class FlockSimulation
     /// <summary>Cuts one direction: what <paramref name="from"/> send does not reach <paramref name="to"/>.</summary>
     public void Cut(IReadOnlyCollection<int> from, IReadOnlyCollection<int> to)
     {
+        _membership.Cutting(from, to, _now);
         Links.Cut(from, to);
-        _membership.NetworkDisturbed(_now);
     }
 
     /// <summary>Mends every cut.</summary>
     public void Heal()
     {
         Links.Heal();
-        _membership.NetworkDisturbed(_now);
+        _membership.Healed(_now);
     }
 
     /// <summary>Puts nodes on a wire of their own, where they hear nobody on other wires; all begin on wire 0.</summary>
@@ -205,7 +205,7 @@ public sealed partial class FlockSimulation
         Links.Touch();
         // A wire that is laid before anybody runs disturbs nobody.
         if (_nodes.Exists(node => node.IsOn))
-            _membership.NetworkDisturbed(_now);
+            _membership.Rewired(_now);
     }
 
     /// <summary>A node's own loss, on top of the network's: of what it receives, and of what it sends.</summary>
@@ -240,12 +240,17 @@ public sealed partial class FlockSimulation
         }
     }
 
+    /// <summary>By salt, where boots ran whose hosts have moved since.</summary>
+    internal Dictionary<ulong, NetAddress> FormerAddresses { get; } = [];
+
     /// <summary>Gives a host that is off another address; whoever is there already keeps it too.</summary>
     public void Move(int node, NetAddress address)
     {
         if (_nodes[node].IsOn)
             throw new InvalidOperationException($"{_nodes[node].Name} runs: stop it before it moves.");
         _wire.Detach(_nodes[node]);
+        _nodes[node].Salts.ForEach(salt => FormerAddresses[salt] = _nodes[node].Address);
+        _nodes[node].Salts.Clear();
         _nodes[node].Address = address;
         Boots.Reserve(address);
         if (_wire.SomebodyAt(address) is { } resident && resident.Shard != _nodes[node].Shard)

@@ -110,6 +110,9 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
     /// <summary>How often its process was started.</summary>
     public int Boots { get; private set; }
 
+    /// <summary>The salts of those starts, since it last moved.</summary>
+    public List<ulong> Salts { get; } = [];
+
     /// <summary>When its process last started.</summary>
     public long BootedAt { get; private set; }
 
@@ -200,6 +203,7 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
             Witness = this,
             Known = boots,
         };
+        Salts.Add(Machine.Life.Salt);
         // As a daemon does.
         Array.Clear(bootSecret);
         Footprint = Machine.Footprint;

@@ -206,7 +206,7 @@ internal sealed partial class Shard
         TraceFrame(node, bytes);
         var machine = node.Machine!;
         var before = machine.Counters.Accepted;
-        machine.Receive(node.ClockAt(Now), from < 0 ? Stranger : _world.Plugs[from].Address, bytes, _outbox, new TimeSpan(Now - node.BusySince));
+        machine.Receive(node.ClockAt(Now), from < 0 ? Stranger : SourceOf(from, bytes), bytes, _outbox, new TimeSpan(Now - node.BusySince));
         node.BusyUntil = Now + _world.Network.Processing.Ticks + node.Starvation.Ticks;
         if (machine.Counters.Accepted != before)
         {
@@ -218,6 +218,10 @@ internal sealed partial class Shard
         }
         Flush(node);
     }
+
+    // What is under way, or was recorded, does not move with its sender.
+    private NetAddress SourceOf(int from, ReadOnlySpan<byte> frame) =>
+        _world.FormerAddresses.Count > 0 && _world.FormerAddresses.TryGetValue(FlockMachine.SaltOf(frame), out var former) ? former : _world.Plugs[from].Address;
 
     // Header and tag stand for a frame: the tag hangs on every byte of it.
     private static void TraceFrame(SimulatedNode node, ReadOnlySpan<byte> bytes)

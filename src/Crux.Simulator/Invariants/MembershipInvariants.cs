@@ -17,8 +17,10 @@ internal sealed class MembershipInvariants(IReadOnlyList<SimulatedNode> nodes, C
 
     // Lives of sick nodes that were ended rightly: who was deaf itself meanwhile hears of it later, when that node is well and about to begin another.
     private readonly HashSet<(NetAddress Address, ulong Salt, uint Incarnation)> _over = [];
+    private readonly Mainland _mainland = new(nodes);
     private int _indexed;
-    private long _networkDisturbedAt = long.MinValue / 2;
+    private long _rewiredAt = long.MinValue / 2;
+    private long _healedAt = long.MinValue / 2;
 
     /// <summary>Evictions of nodes that were gone, or could not be told from it; and of nodes that were healthy.</summary>
     public int TrueEvictions { get; private set; }
@@ -31,7 +33,17 @@ internal sealed class MembershipInvariants(IReadOnlyList<SimulatedNode> nodes, C
     /// <summary>Healthy nodes that were evicted by anybody.</summary>
     public int Lost => _lost.Count;
 
-    public void NetworkDisturbed(long now) => _networkDisturbedAt = now;
+    public void Rewired(long now) => _rewiredAt = now;
+
+    public void Healed(long now) => _healedAt = now;
+
+    /// <summary>One direction is about to be cut.</summary>
+    public void Cutting(IEnumerable<int> from, IEnumerable<int> to, long now)
+    {
+        if (!IsCutFelt(now))
+            _mainland.Forget();
+        _mainland.Cut(from, to);
+    }
 
     /// <summary>Whether a change of a record is one that <see cref="BreachOfEvicting"/> has to judge.</summary>
     public static bool IsEviction(in LifeChange change) => change is { IsLive: false, IsEvicted: true, LivedBefore: not null };
@@ -78,9 +90,9 @@ internal sealed class MembershipInvariants(IReadOnlyList<SimulatedNode> nodes, C
     {
         var salt = change.SaltBefore;
         var life = (change.Address, salt, change.Incarnation);
-        if (at - _networkDisturbedAt < Grace || links.IsCut || at - reporter.DisturbedAt < Grace
+        if (at - _rewiredAt < Grace || at - reporter.DisturbedAt < Grace
             || residents.At(change.Address).Find(node => node.IsRunning && node.Machine!.Life.Salt == salt) is not { } subject
-            || subject.IsCloned || _over.Contains(life))
+            || subject.IsCloned || _over.Contains(life) || (IsCutFelt(at) && !_mainland.Holds(reporter.Index, subject.Index)))
         {
             TrueEvictions++;
             return null;
@@ -108,6 +120,8 @@ internal sealed class MembershipInvariants(IReadOnlyList<SimulatedNode> nodes, C
             ? (Invariant.NoResurrection, $"{reporter.Name} took in {NameOf(change)} in incarnation {change.Incarnation}, which it had seen the end of.")
             : null;
     }
+
+    private bool IsCutFelt(long at) => links.IsCut || at - _healedAt < Grace;
 
     private string NameOf(in LifeChange change) => residents.At(change.Address) is [var first, ..] ? first.Name : change.Address.ToString();
 }

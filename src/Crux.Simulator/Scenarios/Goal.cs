@@ -21,6 +21,9 @@ public enum Goal
     /// <summary>Every running node has met a node of another flock of its secret, and told its operator.</summary>
     Alarmed,
 
+    /// <summary>Every running node seals with keys that a leader made, and no longer with the flock file's.</summary>
+    Keys,
+
     /// <summary>Every running node seals with the generation of keys that the operator ordered last, or a later one.</summary>
     NewKeys,
 }

@@ -97,6 +97,7 @@ public sealed class ReportTests : IDisposable
     [Theory]
     [InlineData("rest: at the end node3 reaches 9 of 10 nodes", "**no**")]
     [InlineData("leaderChanges: 2, expected at most 1", "**no**")]
+    [InlineData("line 12: not keys within 30 s: 100 nodes have no keys in use", "**no**")]
     [InlineData("provisionalLeader: 2.60 s, expected within 2.5 s", "yes")]
     public void A_time_holds_only_where_what_it_led_to_has_lasted(string failure, string held)
     {

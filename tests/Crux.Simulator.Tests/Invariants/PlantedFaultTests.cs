@@ -53,6 +53,22 @@ public sealed class PlantedFaultTests
         Assert.True(story.World.Membership.FalseEvictions > 0);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_cut_excuses_no_eviction_among_the_many_whom_it_leaves_together(bool isHealed)
+    {
+        using var story = Started(new SimulationOptions { Seed = 1, KeepsGoing = true });
+        story.Run(Span(30));
+        story.World.Cut([7], [0, 1, 2, 3, 4, 5, 6]);
+        story.World.Cut([0, 1, 2, 3, 4, 5, 6], [7]);
+        story.Run(Span(10));
+        Assert.Equal(0, story.World.Membership.FalseEvictions);
+        if (isHealed)
+            story.World.Heal();
+        story.World.Wire.Swallows = static (from, to) => from == 3 || to == 3;
+        story.Run(Span(20));
+        AssertFound(story, Invariant.NoFalseEviction, "evicted node3, which is healthy");
+    }
+
     /// <summary>Laying the wires counted as a disturbance of the network, for which nobody is blamed half a minute long: most scenarios were over by then.</summary>
     [Fact]
     public void A_healthy_node_that_is_evicted_soon_after_a_scenario_begins_is_found()

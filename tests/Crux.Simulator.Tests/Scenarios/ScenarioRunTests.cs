@@ -28,6 +28,13 @@ public sealed class ScenarioRunTests
     [InlineData("address-reuse", 30)]
     [InlineData("cross-wired", 40)]
     [InlineData("cross-wired-sealed", 100)]
+    [InlineData("power-cut", 100)]
+    [InlineData("in-service-10k", 60)]
+    [InlineData("keys-apart", 30)]
+    [InlineData("sick-deaf-long", 24)]
+    [InlineData("sick-flip-flop-long", 24)]
+    [InlineData("long-cut", 5)]
+    [InlineData("flapping-rack", 60)]
     [InlineData("garbage-flood", 10)]
     [InlineData("cold-1k-aes", 40)]
     [InlineData("cold-1k-ipv6", 60)]
@@ -50,6 +57,20 @@ public sealed class ScenarioRunTests
         Assert.Equal(times, result.LeaderChanges);
         // Not at once: who steps down has ended its lease by then. Nor does anybody wait for one to run out.
         Assert.All(result.Awaited.Where(awaited => awaited.Name is "second" or "third"), awaited => Assert.InRange(awaited.Seconds!.Value, 0.01, 1));
+    }
+
+    /// <summary>Found by these seeds: it came from the new address, and a hello from elsewhere than its boot is answered again.</summary>
+    [Theory, InlineData(3), InlineData(15)]
+    public void A_replay_comes_from_where_it_was_sent_though_its_sender_has_moved(ulong seed) =>
+        AssertHeld(new ScenarioRun(ScenarioLibrary.Read("mishaps"), seed).Run(TestContext.Current.CancellationToken));
+
+    [Fact]
+    public void The_leader_is_whom_most_follow_though_the_first_node_is_cut_off()
+    {
+        var text = """
+            { "nodes": 8, "timeline": [{ "do": "await", "what": "keys" }, { "do": "partition", "nodes": [0] }, { "do": "rotateKeys", "nodes": "leader", "after": "20s" }] }
+            """;
+        AssertHeld(new ScenarioRun(ScenarioReader.Read("island.json", Encoding.UTF8.GetBytes(text)), 1).Run(TestContext.Current.CancellationToken));
     }
 
     /// <summary>Found by these seeds: a survey never ended, and one of the two showed all three hundred as alive.</summary>

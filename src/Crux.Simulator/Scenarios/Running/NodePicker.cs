@@ -63,5 +63,7 @@ internal sealed class NodePicker(FlockSimulation world, SeededRandom random)
         return candidates[..count];
     }
 
-    private int Leader() => world.Nodes.FirstOrDefault(node => node.IsRunning && !node.IsOutcast) is { } any && world.Digests[any.Index].Leader is { } id ? world.IndexOf(id) : -1;
+    // Whom most follow: any one node may be on an island.
+    private int Leader() => world.Nodes.Where(node => node.IsRunning && !node.IsOutcast).GroupBy(node => world.Digests[node.Index].Leader)
+        .MaxBy(followers => followers.Count())?.Key is { } id ? world.IndexOf(id) : -1;
 }

@@ -169,6 +169,7 @@ public sealed class ScenarioRun
         Goal.Leader => _chronicle.FullSince is null ? "views differ" : _chronicle.LeaderSince is null ? "not all follow one leader" : null,
         Goal.FencedLeader => _chronicle.FullSince is null ? "views differ" : _chronicle.FencedSince is null ? "not all follow one fenced leader" : null,
         Goal.Alarmed => _world.Nodes.Count(node => node.IsRunning && node.Machine!.Foreigners.Count == 0) is > 0 and var calm ? $"{calm} nodes are not alarmed" : null,
+        Goal.Keys => _world.Nodes.Count(node => node is { IsRunning: true, IsOutcast: false, Machine.KeyTime.Generation: 0 }) is > 0 and var bare ? $"{bare} nodes have no keys in use" : null,
         Goal.NewKeys => _operator.Missing(),
         _ => _world.Unrest(),
     };
