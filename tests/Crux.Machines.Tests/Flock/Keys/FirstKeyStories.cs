@@ -12,14 +12,10 @@ public sealed class FirstKeyStories
     public void Members_that_have_missed_a_generation_pass_the_next_one_on(ulong seed)
     {
         var flock = AfterTwoPowerCuts(seed, out var voters);
-        var granters = new HashSet<NodeId>();
-        flock.Sniffer = (from, _, frame) =>
-        {
-            if (PlainFrame.KindOf(frame) == MessageKind.KeyGrant)
-                granters.Add(from.Id);
-        };
+        // As among thousands, where few hit a voter.
+        var lucky = flock.Living.Where((node, i) => i % 4 == 0 || voters.Contains(node.Id)).Select(node => node.Address).ToHashSet();
+        flock.Filter = (from, to, frame) => PlainFrame.KindOf(frame) != MessageKind.KeyGrant || !voters.Contains(from.Id) || lucky.Contains(to);
         Assert.True(flock.RunUntil(() => HaveKeys(flock, 3), TimeSpan.FromSeconds(20)), Describe(flock));
-        Assert.NotEmpty(granters.Except(voters));
     }
 
     [Fact]
@@ -32,15 +28,15 @@ public sealed class FirstKeyStories
     }
 
     /// <summary>Each looked for the others among the few members whose keys it happened to have, for ever.</summary>
-    [Theory, InlineData(1), InlineData(2)]
+    [Theory, InlineData(2), InlineData(3)]
     public void Voters_that_have_all_moved_find_each_other_where_members_are_too_many_to_be_acquainted(ulong seed)
     {
-        const int count = 120;
+        const int count = 250;
         var flock = InService(count, seed, new FlockOptions { Ranges = [TestFlock.Range], AcquaintedMembers = 8 });
         Seal(flock, [.. flock.Nodes]);
         flock.Nodes.ForEach(node => node.IsDead = true);
         for (var host = 1; host <= count; host++)
-            flock.Start(count + host, identity: (ulong)host);
+            flock.Start(1 + host, identity: (ulong)host);
         Assert.True(flock.RunUntil(() => HaveKeys(flock, 2), Patience), Describe(flock));
     }
 
