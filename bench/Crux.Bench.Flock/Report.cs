@@ -25,7 +25,7 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
             .AppendLine("most cold starts, crashes and healings end before: those have to be at rest when they end. Times count from the last boot, or from what was done. p99 and worst are by nearest rank over the")
             .AppendLine("seeds that ran; of fewer than a hundred there is no p99. Crashes, partitions, sick nodes and long rests begin with a settled flock (docs/simulator.md), cold starts don't.")
             .AppendLine("Such a flock is seconds old when it is struck, and one of 10k may have no keys of its own yet. Machines and lines are of any speed where a row names none; *in service* has both keys and limits.")
-            .AppendLine("A replay comes to the boot that accepted it, from where it came, within 90 s.")
+            .AppendLine("A replay comes to the boot that accepted it, from where it came, within 90 s (5 minutes in keys-apart).")
             .AppendLine("What goes out *per node* is the mean over the nodes of a run; `crux sim run --json` has their median, p99 and greatest.").AppendLine()
             .AppendLine("*Adopted*: run by former code, and counted because those that ran again under this one had the same trace hash and figures (docs/adr/0030); `flock.json` names them.")
             .AppendLine("*Formerly*: measured before the code changed in what that scenario meets, and not yet again; real time, before it changed at all.").AppendLine()
