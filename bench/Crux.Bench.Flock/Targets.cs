@@ -50,6 +50,7 @@ internal static class Targets
         .. Heal("two 5k halves heal", "partition-heal-10k", 10), .. Heal("two 5k halves heal after an hour", "partition-hour-10k", 1),
         .. Heal("two halves of 500 heal", "partition-heal", 10),
         Of("two of five in a wide range heal after 15 minutes: one view", "long-cut", 100, Counts.Worst, 5, "s", run => Awaited(run, "oneView")),
+        Of("one of forty wakes after 15 minutes, 24 have gone: one view", "long-sleep", 30, Counts.Worst, 5, "s", run => Awaited(run, "oneView")),
         .. Keys("a day, 1k", "keys-day", 2_160, 1_000_000), .. Keys("half an hour, 10k", "keys-10k", 44, 100_000),
         Of("keys replaced during cuts of two minutes: members lost, 300 nodes", "keys-apart", 5, Counts.Worst, 0, "", run => run.Keys.MembersLost),
         Of("a sealed flock starts at other addresses: keys in use, 2k", "power-cut", 3, Counts.Worst, 60, "s", run => Awaited(run, "moved")),

@@ -105,10 +105,12 @@ public sealed class DepartureStories
     /// those present were no majority of that: nobody evicted them, nor any that died later.
     /// </summary>
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    public void Who_comes_back_after_long_brings_nobody_back_that_left_meanwhile(ulong seed)
+    [InlineData(1, true)]
+    [InlineData(2, true)]
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(3, false)]
+    public void Who_comes_back_after_long_brings_nobody_back_that_left_meanwhile(ulong seed, bool areRemembered)
     {
         var flock = new TestFlock(seed) { Options = new FlockOptions { Ranges = [TestFlock.Range], TombstoneLife = TimeSpan.FromSeconds(5) } };
         flock.Start(Enumerable.Range(1, 30));
@@ -120,8 +122,16 @@ public sealed class DepartureStories
         foreach (var node in flock.Nodes.Skip(10).ToList())
             flock.Leave(node);
         flock.Run(TimeSpan.FromSeconds(10));
+        // Epitaphs end with the process that kept them.
+        foreach (var node in areRemembered ? [] : flock.Living.Except([lone]).ToList())
+        {
+            flock.Leave(node);
+            flock.Start(TestFlock.HostOf(node.Address));
+            flock.Run(TimeSpan.FromSeconds(3));
+        }
         lone.Island = 0;
-        Assert.True(flock.RunUntil(flock.IsAtOne, flock.Options.UnreachableLife + TimeSpan.FromSeconds(15)), DiscoveryStories.Describe(flock));
+        var wait = areRemembered ? TimeSpan.Zero : flock.Options.UnreachableLife;
+        Assert.True(flock.RunUntil(flock.IsAtOne, wait + TimeSpan.FromSeconds(15)), DiscoveryStories.Describe(flock));
     }
 
     /// <summary>Two racks could not hear each other, the third one heard both, and evicted both: neither's silence was waited for, and each one's word on the other counted.</summary>

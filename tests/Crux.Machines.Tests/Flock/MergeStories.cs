@@ -186,6 +186,10 @@ public sealed class MergeStories
         // Also when that eviction is forgotten.
         flock.Run(flock.Options.TombstoneLife + TimeSpan.FromSeconds(75));
         Assert.All(flock.Living, node => Assert.Equal(19, node.View.Members.Length));
+        // And when it is called to mind.
+        Assert.True(flock.Nodes[1].Machine.State.View.TryRebury(flock.Nodes[0].Machine.State.Me.Record));
+        flock.Run(TimeSpan.FromSeconds(75));
+        Assert.All(flock.Living, node => Assert.Equal(19, node.View.Members.Length));
     }
 
     /// <summary>Who came later learnt of both its addresses at once, and showed the higher one.</summary>

@@ -34,6 +34,7 @@ public sealed class ScenarioRunTests
     [InlineData("sick-deaf-long", 24)]
     [InlineData("sick-flip-flop-long", 24)]
     [InlineData("long-cut", 5)]
+    [InlineData("long-sleep", 40)]
     [InlineData("flapping-rack", 60)]
     [InlineData("garbage-flood", 10)]
     [InlineData("cold-1k-aes", 40)]

@@ -51,6 +51,6 @@ internal sealed class Quorum(FlockState state)
         var evicted = state.View.EvictedSince(splitAt - OneBlow);
         if (state.Now - splitAt >= OneBlow)
             (_struck ??= [.. evicted]).RemoveAll(state.View.IsLive);
-        return evicted.Count() + (_struck?.Count(address => !state.View.TryGet(address, out _)) ?? 0);
+        return (_struck is null ? evicted : evicted.Union(_struck)).Count();
     }
 }

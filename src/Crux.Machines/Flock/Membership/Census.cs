@@ -117,7 +117,7 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
     {
         var (view, before) = (state.View, arrivals.Count);
         var block = view.FindBlock(section.Block);
-        if (!section.TrySift(message, block, arrivals) || arrivals.Count - before > view.Room)
+        if (!section.TrySift(message, block, arrivals) || arrivals.Count - before > view.Room || view.HasEpitaphOfAny(arrivals.From(before)))
         {
             arrivals.Count = before;
             return false;
@@ -155,7 +155,11 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
                     ended.Add(slot);
                 continue;
             }
-            Learn(new MemberRecord(section.Block.Slot((byte)slot), life.Incarnation, life.Status, life.Salt), informant, hops);
+            var record = new MemberRecord(section.Block.Slot((byte)slot), life.Incarnation, life.Status, life.Salt);
+            if (state.View.TryRebury(record))
+                ended.Add(slot);
+            else
+                Learn(record, informant, hops);
             // A tombstone may have made room for another, and its block with it.
             block = state.View.FindBlock(section.Block);
             // Whoever tells this node what is said of it waits for the answer, and soon believes what was said.
@@ -324,9 +328,9 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
     private long Ceiling(uint leap, Slot slot) =>
         slot.Base.Incarnation + leap + ((long)(state.Now - slot.Base.At).TotalSeconds * IncarnationsPerSecond);
 
-    // Gone; or another in its place, by the word of a third while this one speaks.
+    // Gone, also by another boot's tombstone; or another in its place, by the word of a third while this one speaks.
     private bool IsWorse(MemberRecord held, Slot? met, MemberRecord record) =>
-        held.Status == RecordStatus.Alive && (record.IsSameBoot(held) ? record.Status != RecordStatus.Alive : IsFresh(held, met));
+        held.Status == RecordStatus.Alive && (record.IsSameBoot(held) ? record.Status != RecordStatus.Alive : !record.IsLive || IsFresh(held, met));
 
     // One that watches it, or this node itself, found it silent too, or the network is split and it is one of many; but not in the
     // window after it refuted.

@@ -8,11 +8,8 @@ namespace Crux.Machines.Flock.Membership;
 /// Records lie in blocks of 256 slots. A <see cref="Slot"/> is made for those only with which this node has to do, and forgotten
 /// when idle. Nothing here takes longer the more members there are, but a walk over the blocks.
 /// </remarks>
-internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
+internal sealed partial class ViewTable(int maxMembers, ulong mySalt = 0)
 {
-    /// <summary>Tombstones kept at most; beyond it the oldest goes.</summary>
-    public const int MaxTombstones = 8_192;
-
     /// <summary>Acquaintances kept without looking whether they are idle.</summary>
     public const int MaxIdle = 512;
 
@@ -20,8 +17,6 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
     public static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(30);
 
     private readonly BlockIndex _blocks = new();
-    private readonly Queue<(NetAddress Address, uint Incarnation, Instant At)> _burials = new();
-    private ulong _graveWork;
     private readonly ulong _myPriority = MemberRecord.PriorityOf(mySalt);
     private Instant _trimDue;
     private Influx _influx;
@@ -45,8 +40,6 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
 
     /// <summary>Reachable members that go before this node where a leader is wanted.</summary>
     public int AheadOfMe { get; private set; }
-
-    public int TombstoneCount { get; private set; }
 
     /// <summary>The time of the call under way: what is looked up now is not idle.</summary>
     public Instant Now { get; set; }
@@ -120,27 +113,6 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
             }
         }
     }
-
-    /// <summary>Grows with every change of <see cref="Lost"/>, and at others.</summary>
-    public ulong LostVersion => Version + _graveWork;
-
-    /// <summary>Records of nodes that fell silent, unreachable or evicted: those beyond a partition first.</summary>
-    public IEnumerable<MemberRecord> Lost
-    {
-        get
-        {
-            foreach (var record in Unreachable)
-                yield return record;
-            foreach (var (address, incarnation, _) in _burials)
-            {
-                if (TryGet(address, out var record) && record.Status == RecordStatus.Evicted && record.Incarnation == incarnation)
-                    yield return record;
-            }
-        }
-    }
-
-    /// <summary>Told of an address whose eviction is forgotten.</summary>
-    public Action<NetAddress>? Mourner { get; set; }
 
     /// <summary>Hears of every change of a record.</summary>
     public IViewWitness? Witness { get; set; }
@@ -244,11 +216,6 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
         Note(isKnown ? before : null, record, now);
         return true;
     }
-
-    /// <summary>Where members were evicted since then, and are not back. A walk over the tombstones.</summary>
-    public IEnumerable<NetAddress> EvictedSince(Instant since) =>
-        _burials.Where(burial => burial.At >= since && TryGet(burial.Address, out var record)
-            && record.Status == RecordStatus.Evicted && record.Incarnation == burial.Incarnation).Select(burial => burial.Address);
 
     /// <summary>Members beyond a partition that were never here: others told of them as that. A walk over the blocks.</summary>
     public int NeverHereCount => Blocks.Sum(static block => block.Partings is { } partings ? partings.NeverHere.And(block.Live).Without(block.Reachable).Count : 0);
@@ -356,31 +323,9 @@ internal sealed class ViewTable(int maxMembers, ulong mySalt = 0)
             Watcher?.Invoke(record, true);
         }
         if (record.IsLive)
-            return;
-        _burials.Enqueue((record.Address, record.Incarnation, now));
-        _graveWork++;
-        while (TombstoneCount > MaxTombstones || _burials.Count > 2 * MaxTombstones)
-            ForgetOldest();
-    }
-
-    private bool IsCurrent(NetAddress address, uint incarnation) =>
-        TryGet(address, out var record) && !record.IsLive && record.Incarnation == incarnation;
-
-    private void ForgetOldest()
-    {
-        var (address, incarnation, _) = _burials.Dequeue();
-        _graveWork++;
-        if (!IsCurrent(address, incarnation))
-            return;
-        var block = FindBlock(BlockId.Of(address))!;
-        if (block[BlockId.SlotOf(address)].Status == RecordStatus.Evicted)
-            Mourner?.Invoke(address);
-        Part(block, BlockId.SlotOf(address));
-        block.Remove(BlockId.SlotOf(address));
-        TombstoneCount--;
-        if (block.HeldCount > 0)
-            return;
-        _blocks.Remove(block);
+            _epitaphs?.Erase(record);
+        else
+            Bury(record, now);
     }
 
     private ViewBlock AddBlock(BlockId id)

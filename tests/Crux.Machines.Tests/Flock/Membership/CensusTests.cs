@@ -33,6 +33,19 @@ public sealed class CensusTests
         Assert.InRange(held.Incarnation, Census.RoomToRefute, (2 * Census.MaxLeap) + (2 * Census.RoomToRefute));
     }
 
+    /// <summary>Where a tombstone has gone the next boot begins with a first life, and is below it if somebody brings it back.</summary>
+    [Fact]
+    public void A_member_has_time_to_refute_the_tombstone_of_who_lived_there_before()
+    {
+        var member = new MemberRecord(TestFlock.AddressOf(70), 1, RecordStatus.Alive, 70);
+        _state.View.Put(member, _flock.Now);
+        _census.Learn(member with { Status = RecordStatus.Left, Salt = 69 }, _flock.Nodes[1].Address, hops: 0);
+        Assert.True(_state.View.IsLive(member.Address));
+        _state.Now += Census.Grace;
+        _census.Tick();
+        Assert.False(_state.View.IsLive(member.Address));
+    }
+
     /// <summary>In a large flock blobs are fetched when they are needed, and nobody saw that the one that was there had become another's.</summary>
     [Fact]
     public void Whoever_takes_a_departed_members_address_is_asked_who_it_is()
