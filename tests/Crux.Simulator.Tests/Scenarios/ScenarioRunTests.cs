@@ -65,6 +65,17 @@ public sealed class ScenarioRunTests
     public void A_replay_comes_from_where_it_was_sent_though_its_sender_has_moved(ulong seed) =>
         AssertHeld(new ScenarioRun(ScenarioLibrary.Read("mishaps"), seed).Run(TestContext.Current.CancellationToken));
 
+    /// <summary>Found by this seed, and by 51 of sick-deaf: it took itself for well, and answered its eviction by a new life.</summary>
+    [Fact]
+    public void A_deaf_node_whose_beats_cease_before_they_are_few_stays_out()
+    {
+        var text = """
+            { "nodes": 30, "start": "settled", "network": { "loss": 0.01 }, "runOn": "20s", "expect": { "comebacks": 0 },
+              "timeline": [{ "do": "await", "what": "rest" }, { "do": "loss", "nodes": 1, "inbound": 0.8, "after": "5s" }, { "do": "await", "what": "fullView", "within": "15s" }] }
+            """;
+        AssertHeld(new ScenarioRun(ScenarioReader.Read("deaf.json", Encoding.UTF8.GetBytes(text)), 579).Run(TestContext.Current.CancellationToken));
+    }
+
     [Fact]
     public void The_leader_is_whom_most_follow_though_the_first_node_is_cut_off()
     {

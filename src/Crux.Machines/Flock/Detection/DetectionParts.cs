@@ -12,6 +12,7 @@ internal sealed class DetectionParts
     private readonly AlarmBook _alarms;
     private readonly Observers _observers;
     private readonly LossMeter _loss;
+    private readonly Hearing _hearing;
     private readonly Ears _ears;
     private readonly Laggards _laggards;
     private readonly Beats _beats;
@@ -24,16 +25,16 @@ internal sealed class DetectionParts
         _loss = new LossMeter(state.Options);
         _questions = new Questions(state, mail, observers);
         var test = new HearingTest(state, _questions);
-        var hearing = new Hearing(state, observers, test);
-        Pulse = new Pulse(state, mail, observers, hearing);
+        _hearing = new Hearing(state, observers, test);
+        Pulse = new Pulse(state, mail, observers, _hearing);
         _ears = new Ears(state, _questions, _loss);
         var survey = new Survey(state, _questions, _ears);
         var inquest = new Inquest(state, _questions, survey, _ears);
         Verdicts = new Verdicts(state, mail, alarms);
         Jury = new Jury(state, alarms, observers, Verdicts, inquest, survey, census);
         _laggards = new Laggards(state);
-        Detector = new Detector(state, _questions, alarms, observers, _loss, _ears, hearing, test, Pulse, inquest, survey, Jury, _laggards);
-        _beats = new Beats(state, observers, _loss, hearing, _laggards);
+        Detector = new Detector(state, _questions, alarms, observers, _loss, _ears, _hearing, test, Pulse, inquest, survey, Jury, _laggards);
+        _beats = new Beats(state, observers, _loss, _hearing, _laggards);
         census.Refuted = member => Estrangement.Test(member, _state.Now, _questions);
     }
 
@@ -79,8 +80,7 @@ internal sealed class DetectionParts
         switch (kind)
         {
             case MessageKind.Probe:
-                _questions.OnProbe(sender, ref reader);
-                return !reader.Failed;
+                return OnProbe(sender, ref reader);
             case MessageKind.Doubt:
                 return OnDoubt(sender, ref reader);
             case MessageKind.Alarm:
@@ -88,6 +88,16 @@ internal sealed class DetectionParts
             default:
                 return Verdicts.OnVerdicts(sender, ref reader);
         }
+    }
+
+    private bool OnProbe(Slot sender, ref WireReader reader)
+    {
+        var number = reader.UInt32();
+        if (reader.Failed)
+            return false;
+        _hearing.Probed(sender, number);
+        _questions.OnProbe(sender, number);
+        return true;
     }
 
     private bool OnDoubt(Slot sender, ref WireReader reader)

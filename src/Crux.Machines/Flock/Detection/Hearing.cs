@@ -43,6 +43,7 @@ internal sealed class Hearing(FlockState state, Observers observers, HearingTest
     private const int UsualBeats = 24;
 
     private readonly Queue<(Slot From, Instant At)> _beats = new(UsualBeats);
+    private ProbeGaps? _probes;
     private Instant _lastAt;
     private Instant _lookDue;
 
@@ -57,6 +58,9 @@ internal sealed class Hearing(FlockState state, Observers observers, HearingTest
             _beats.Dequeue();
         _beats.Enqueue((from, state.Now));
     }
+
+    /// <summary>A probe came.</summary>
+    public void Probed(Slot from, uint number) => (_probes ??= new()).Heard(from, number, state.Now);
 
     /// <summary>The part of expected beats that came from those heard at all, 0 to 1; null where none was watched for long.</summary>
     public double? Part
@@ -107,10 +111,17 @@ internal sealed class Hearing(FlockState state, Observers observers, HearingTest
         // No beat tells nothing new while others speak: those from whom beats came may have evicted this node, and then are not silent.
         var isAlone = state.Now - Instant.Max(_lastAt, state.HeardAt) >= state.Options.SilenceWindow;
         // Those who stand still with it send fewer beats: where it stutters, only the test tells of its line.
-        IsPoor = part is > 0 ? (part <= Poor && !state.Pace.Stutters) || test.FoundPoor : IsPoor && !isAlone && state.Now - _lastAt < StandsFor;
+        IsPoor = part is > 0 ? (part <= Poor && !state.Pace.Stutters) || test.FoundPoor : !isAlone && StandsWithoutBeats;
         if (part is > 0 and <= Doubtful)
             test.Open();
     }
+
+    private bool StandsWithoutBeats => (IsPoor && state.Now - _lastAt < StandsFor) || MissesProbes;
+
+    // By chance the beats may cease before they are few: then its trial is the first that this node learns of it. Not where beats went on
+    // afterwards; and not for ever, since one who is mute, or lies, makes such gaps too.
+    private bool MissesProbes => _probes?.ManyAt is { } at && !state.Pace.IsSlowed
+        && _lastAt - at < state.Options.SilenceWindow && state.Now - _lastAt < 2 * StandsFor && state.Now - at < StandsFor;
 
     public static bool SaysPoor(byte percent) => percent <= 100 * Poor;
 

@@ -28,10 +28,10 @@ internal sealed class Questions(FlockState state, Mail mail, Observers observers
         return subject.ProbesSent++;
     }
 
-    public void OnProbe(Slot from, ref WireReader reader)
+    public void OnProbe(Slot from, uint number)
     {
         var message = mail.Write(MessageKind.Ack);
-        message.UInt32(reader.UInt32());
+        message.UInt32(number);
         message.UInt16(++from.ProbesHeard);
         mail.Send(from, message);
     }

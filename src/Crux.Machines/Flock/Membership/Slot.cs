@@ -90,6 +90,12 @@ internal sealed class Slot(MemberRecord record, Instant now)
     /// <inheritdoc cref="ProbesSent"/>
     public ushort ProbesHeard { get; set; }
 
+    /// <summary>When its last probe came.</summary>
+    public Instant ProbedAt { get; set; }
+
+    /// <summary>The number of its next probe, if none is lost; modulo 2^16.</summary>
+    public ushort ProbeExpected { get; set; }
+
     /// <summary>Probes sent to it that did not arrive, by its last answer; modulo 2^16.</summary>
     public ushort ProbesLost { get; set; }
 
