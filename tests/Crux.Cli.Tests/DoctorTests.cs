@@ -234,11 +234,11 @@ public sealed class DoctorTests
     {
         await using var node = await StaticNode.StartAsync(it =>
         {
-            it.Keys.Now = new KeyReport { Refused = "The operator has shut this node out. Run 'crux node approve X' on a member." };
+            it.Keys.Now = new KeyReport { Refused = "The operator has shut this node out. Run 'crux node approve X' on a member.", IsDenied = true };
             it.Desk.Standing = StaticDesk.Unled(here: 0, gone: 0) with { Ranges = StaticDesk.Crowded.Ranges, Evicted = new SelfEvicted(TimeSpan.FromSeconds(3)).Text };
         });
         var finding = Assert.Single((await node.RunAsync("doctor", "--json")).Json.GetProperty("findings").EnumerateArray());
-        Assert.Equal("approval-pending", finding.GetProperty("code").GetString());
+        Assert.Equal("shut-out", finding.GetProperty("code").GetString());
         Assert.DoesNotContain("refound", (await node.RunAsync("status")).Out, StringComparison.Ordinal);
     }
 

@@ -10,9 +10,6 @@ namespace Crux.Node.Flock;
 /// </summary>
 internal static class FlockProbe
 {
-    /// <summary>Hellos sent: one lost datagram must not look like a firewall.</summary>
-    public const int Hellos = 3;
-
     /// <summary>Time between two hellos, and for the last one's answer.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
@@ -47,7 +44,7 @@ internal static class FlockProbe
             // From the flock's own address, so that the other side's rules see what they would see.
             socket.Bind(flock.Address.WithPort(0).ToEndPoint());
             await socket.ConnectAsync(address.ToEndPoint(), cancellationToken);
-            for (var round = 0; round < (isAlone ? 1 : Hellos); round++)
+            for (var round = 0; round < (isAlone ? 1 : ProbeResult.Hellos); round++)
             {
                 var hello = await HelloTo(flock, address, isAlone).WaitAsync(cancellationToken);
                 await socket.SendAsync(hello, cancellationToken);
@@ -96,7 +93,7 @@ internal static class FlockProbe
     {
         using var socket = new Socket(address.Family, SocketType.Stream, ProtocolType.Tcp);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(Hellos * Patience);
+        patience.CancelAfter(ProbeResult.Hellos * Patience);
         try
         {
             socket.Bind(own.WithPort(0).ToEndPoint());

@@ -11,7 +11,8 @@ internal static class Doctor
     public static readonly TimeSpan Recent = TimeSpan.FromMinutes(2);
 
     private const string CompareFiles = "Compare the fingerprint of the flock file there with the one here: 'fulcrum check' prints it. After a 'crux secret replace' only the file made then is right, "
-        + "though members keep the old one. Copy the right file, mode 0600, and restart fulcrum there.";
+        + "though members keep the old one. Give the right one, mode 0600, to the machine that is left out, which may be this one, and restart its fulcrum. "
+        + "If it has that file already, compare --flock and --bloc.";
 
     private const string Renaming = "Change it on the side that is to end: that leaves its seal, its rules and its revocations behind.";
 
@@ -19,22 +20,10 @@ internal static class Doctor
     /// <param name="lastToLeave">The last member to leave the view that is not back; null where none is known.</param>
     public static IEnumerable<Finding> OfSelf(GroupSnapshot view, FlockStanding standing, KeyReport keys, NodeFacts node, Member? lastToLeave, long datagramsReceived)
     {
-        if (keys.Refused is { } refused)
-            yield return new("approval-pending", true, refused, $"On a member: 'crux node list', then 'crux node approve {node.Id}' with the operator's key.");
-        else if (OfShutOut(keys, node) is { } shutOut)
-            yield return shutOut;
-        if (standing.Aside is { } aside)
-        {
-            yield return new("put-aside", true, aside, "Here: 'systemctl stop fulcrum', 'crux node new-identity', 'systemctl start fulcrum'.");
+        foreach (var cause in Exclusion.Of(standing, keys, node))
+            yield return cause;
+        if (standing.Aside is not null)
             yield break;
-        }
-        // Who is refused is evicted for that, and no waiting helps it.
-        if (standing.Evicted is { } evicted && keys.Refused is null && OfShutOut(keys, node) is null)
-        {
-            yield return new("evicted", true, evicted,
-                "Wait that long: the more often it was evicted of late, the longer, and a restart begins a long wait anew. "
-                + "If it takes longer than that, or happens again, datagrams are lost on their way to it or from it: look at its cable and switch port, its firewall, and its load.");
-        }
         if (OfRelease(standing) is { } released)
             yield return released;
         foreach (var problem in standing.NotWritten)
@@ -42,7 +31,7 @@ internal static class Doctor
         foreach (var disowned in FormerOperator.Of(standing.Disowned))
             yield return disowned;
         // Who is kept out sees nobody vote, and that says nothing of the voters.
-        var isKeptOut = WhyOutside(standing, keys, node) is not null;
+        var isKeptOut = Exclusion.Why(standing, keys, node) is not null;
         if (!isKeptOut && VoterShortage.Of(standing) is { } shortage)
             yield return shortage;
         if (TcpPath.OfSteppedDown(standing, node) is { } steppedDown)
@@ -57,7 +46,7 @@ internal static class Doctor
         // One that was sealed meanwhile is known twice.
         foreach (var foreign in standing.ForeignersIn(view).Select(foreigner => Foreign(foreigner.At, foreigner, node, standing)).Distinct())
             yield return foreign;
-        if (standing.Unread.Where(source => IsRecent(source, standing) && SpeaksOtherSecret(source) && !standing.HasMemberAt(source.From, view)).ToList() is { Count: > 0 } unread)
+        if (standing.Unread.Where(source => IsRecent(source, standing) && SpeaksOtherSecret(source) && !standing.IsDoctorAt(source.From) && !standing.HasMemberAt(source.From, view)).ToList() is { Count: > 0 } unread)
         {
             yield return new("wrong-secret", true,
                 $"{Addresses(unread.Count)} sent datagrams that this node can't read and that name no flock of its secret, the last one {unread[0].From}.",
@@ -94,20 +83,6 @@ internal static class Doctor
                 : "Ask for one that should be there with 'crux doctor ADDRESS'.");
     }
 
-    /// <summary>Why the flock takes nothing from this node, and what to do; null where it is a member.</summary>
-    public static string? WhyOutside(FlockStanding standing, KeyReport keys, NodeFacts node) =>
-        standing.Aside
-        ?? keys.Refused
-        ?? (OfShutOut(keys, node) is { } shutOut ? $"{shutOut.What} {shutOut.Remedy}" : null)
-        ?? (standing.Evicted is { } evicted ? $"{evicted} See 'crux doctor'." : null);
-
-    /// <summary>What to say where this node itself is shut out, and has heard the order; null where it isn't.</summary>
-    public static Finding? OfShutOut(KeyReport keys, NodeFacts node) => keys.ShutOut.FirstOrDefault(it => it.Id == node.Id) is { } order
-        ? new("shut-out", true,
-            $"The operator has {(order.IsRevoked ? "revoked" : "shut out")} this node, by order {Number(order)}: no member takes anything from it any more, and what it shows of them is old.",
-            $"If that was meant, switch it off. If not, on a member: 'crux node approve {node.Id}'; where the secret was replaced since, this node needs the new flock file too, and a restart.")
-        : null;
-
     /// <summary>What to say where the disk holds up new keys of this node's processes; null without such a problem.</summary>
     public static Finding? OfUnturnedKeys(string? problem) => problem is null ? null
         : new("not-written", true, problem, "Make room on that disk ('df'), or mend what is named; it is tried again within a minute. Until then a service whose keys were revoked stays shut out.");
@@ -132,7 +107,8 @@ internal static class Doctor
     {
         if (address == node.Address)
             return new("self", false, $"{address} is this node itself.", "");
-        if (keys.Pending.FirstOrDefault(pending => pending.Address == address) is { } waiting)
+        // A machine that was set up anew has asked under two ids; and no approval lets one in that has stopped since.
+        if (probe.Udp is not (ProbeOutcome.Refused or ProbeOutcome.NoWay) && keys.Pending.Where(pending => pending.Address == address).MaxBy(pending => pending.AskedAt) is { } waiting)
             return new("approval-pending", true, $"{address} is {waiting.Name}, which asked to be let in and waits for the operator.", $"'crux node approve {waiting.Id} --operator-key FILE', or 'crux node deny'.");
         // Where the machine of an unreachable member answers and its flock does not, the network is not to blame.
         var isMute = probe.Udp != ProbeOutcome.Answer && probe.Tcp is ProbeOutcome.Answer or ProbeOutcome.Refused;
@@ -155,7 +131,7 @@ internal static class Doctor
     private static Finding OfOutsider(NetAddress address, ProbeResult probe, GroupSnapshot view, FlockStanding standing, NodeFacts node, Member? missing, Finding? translated, long datagramsReceived)
     {
         // One that got an identity of its own since then answers, or is a member.
-        if (probe.Udp == ProbeOutcome.Silence && standing.Clones.Any(seen => seen.Copy.Aside == address))
+        if (probe.Udp == ProbeOutcome.Silence && standing.Clones.Any(seen => seen.Copy.Aside == address && !(StrangeAt(address, standing) > seen.At)))
             return new("cloned-identity", true, $"{address} was a copy of another machine of this flock, with its identity, when it was last heard, and was put aside.", "There: 'systemctl stop fulcrum', 'crux node new-identity', 'systemctl start fulcrum'.");
         return probe.Udp switch
         {
@@ -174,7 +150,7 @@ internal static class Doctor
     {
         var host = address.WithPort(0);
         // The last met stands last.
-        if (standing.ForeignersIn(view).LastOrDefault(foreigner => foreigner.At == address) is { } named)
+        if (StrangeAt(address, standing) is null && standing.ForeignersIn(view).LastOrDefault(foreigner => foreigner.At == address) is { } named)
             return Foreign(address, named, node, standing);
         // What was meant for this node's boot before says nothing of why its sender is silent now.
         var signs = standing.Unread.Where(source => IsRecent(source, standing) && source.Why != RejectReason.NotAuthentic).ToList();
@@ -242,7 +218,7 @@ internal static class Doctor
         }
         return isInRange
             ? new("joining", true, $"{address} belongs to this flock, answers, and is not a member yet.", "It joins in a moment; if it does not, it waits out an eviction, or for approval, or was denied: 'crux doctor' there says which. See 'crux node list', then 'crux node approve NODE'.")
-            : new("out-of-range", true, $"{address} belongs to this flock and lies outside of where this node looks ({Places(standing)}).", "Start fulcrum with it as a --contact, or all nodes with a --range that holds it. Having been asked now, they will join for this time.");
+            : new("out-of-range", true, $"{address} belongs to this flock and lies outside of where this node looks ({Places(standing)}).", "Start fulcrum with it as a --contact, or all nodes with a --range that holds it. Having been asked now, they will join for this time; if not, 'crux doctor' there says whether it is refused.");
     }
 
     private static Finding Foreign(NetAddress address, Machines.Flock.Authority.ForeignSighting stranger, NodeFacts node, FlockStanding standing)
@@ -267,6 +243,10 @@ internal static class Doctor
 
     /// <summary>Whether something came from there within <see cref="Recent"/>.</summary>
     public static bool IsRecent(UnreadSource source, FlockStanding standing) => source.Count > 0 && standing.ReadAt - source.LastAt < Recent;
+
+    // When it last spoke with another secret, or in another version: whatever it was known as before, it has been restarted since.
+    private static Instant? StrangeAt(NetAddress address, FlockStanding standing) =>
+        standing.Unread.FirstOrDefault(it => it.From == address) is var source && IsRecent(source, standing) && (SpeaksOtherSecret(source) || source.Why == RejectReason.Version) ? source.LastAt : null;
 
     private static bool SpeaksOtherSecret(UnreadSource source) => source is { Why: RejectReason.ForeignFlock, IsNamed: false };
 

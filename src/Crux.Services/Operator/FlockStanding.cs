@@ -63,6 +63,10 @@ public sealed record FlockStanding(
     public bool HasMemberAt(NetAddress address, GroupSnapshot view) =>
         view.Members.FirstOrDefault(member => member.Address == address) is { } named ? named.Status == MemberStatus.Alive : Inhabited.Contains(address);
 
+    /// <summary>Whether what is unread from there was a machine's doctor. That asks from a new port each time, and from the flock's too, which alone tells whether it is cured.</summary>
+    public bool IsDoctorAt(NetAddress address) =>
+        address.Port != Port && Unread.Any(source => source.From == address && source.Count <= ProbeResult.Hellos) && Unread.Any(source => source.From == address.WithPort(Port));
+
     /// <summary>Foreign flocks that are foreign still: one may have been absorbed since, and its nodes be members.</summary>
     public IEnumerable<ForeignSighting> ForeignersIn(GroupSnapshot view) =>
         Foreigners.Where(foreigner => (foreigner.Uuid == 0 || foreigner.Uuid != Sealing.Uuid) && !HasMemberAt(foreigner.At, view));

@@ -11,7 +11,7 @@ internal static class KeyShape
     public static GetKeysReply Of(KeyReport held, NodeFacts self, GroupChronicle chronicle)
     {
         // No keys are due to a node that is shut out, though it has heard of them.
-        var shutOut = Doctor.OfShutOut(held, self);
+        var shutOut = Exclusion.OfShutOut(held, self);
         var reply = new GetKeysReply
         {
             Generation = held.Generation,

@@ -62,6 +62,7 @@ internal sealed partial class OperatorService
             ? TcpPath.OrInLine(TcpPath.OfSteward(unserving, probe), view.Size, chronicle.LeaderFor)
             : Doctor.OfAddress(
                 address, probe, view, standing, held, node, chronicle.LastHeardOf, chronicle.Missing(view, gone => gone.Address == address), translated, (long)traffic.Read().DatagramsReceived);
+        finding = Exclusion.Amend(finding, standing, held, node);
         // Why nothing at all comes back, that finding knows better.
         var ofLine = isMember && line is not null && (line.Answered > 0 || !finding.IsTrouble) ? LossyLines.OfMember(line, view) : null;
         var reply = Tell(
@@ -86,7 +87,7 @@ internal sealed partial class OperatorService
     // Who only asks to be let in comes last: it may call itself anything, also like an address.
     private async Task<NetAddress?> FindByNameAsync(string name, GroupSnapshot view, ServerCallContext context) =>
         (view.Members.FirstOrDefault(member => member.Name == name) ?? chronicle.Missing(view, member => member.Name == name))?.Address
-        ?? (NetAddress.TryParse(name, out _) ? null : (await KeysAsync(context)).Pending.FirstOrDefault(asker => asker.Name == name)?.Address);
+        ?? (NetAddress.TryParse(name, out _) ? null : (await KeysAsync(context)).Pending.Where(asker => asker.Name == name).MaxBy(asker => asker.AskedAt)?.Address);
 
     private async Task<(ProbeResult Probe, LineReport? Line)> AskThereAsync(NetAddress address, CancellationToken cancellationToken)
     {
@@ -100,7 +101,7 @@ internal sealed partial class OperatorService
         var standing = await AtDesk(orders.LookAsync(context.CancellationToken));
         var held = await KeysAsync(context);
         // What a node that is outside has of the leader, and of its count of holders, is from before.
-        var isMember = Doctor.WhyOutside(standing, held, node) is null;
+        var isMember = Exclusion.Why(standing, held, node) is null;
         return (standing, held, isMember, isMember ? TcpPath.LeaderOutOfReach(view, registry.Steward, chronicle.LeaderFor) : null);
     }
 

@@ -35,7 +35,7 @@ internal sealed partial class OperatorService(
     {
         var standing = await LookAsync(context);
         var held = await KeysAsync(context);
-        var outside = Doctor.WhyOutside(standing, held, node);
+        var outside = Exclusion.Why(standing, held, node);
         // From outside the flock's leader is not seen: whom this node follows is a memory, or itself.
         var view = outside is null ? group.Current : group.Current with { Leader = null, Grade = LeaderGrade.None };
         var steps = boot.Steps;
@@ -96,7 +96,7 @@ internal sealed partial class OperatorService(
         var byAddress = attributes.ToDictionary(it => it.Address);
         if (group.Current.IsPartial)
             await AtDesk(orders.MeetEverybodyAsync(context.CancellationToken));
-        var outside = Doctor.WhyOutside(await LookAsync(context), await KeysAsync(context), node);
+        var outside = Exclusion.Why(await LookAsync(context), await KeysAsync(context), node);
         var view = group.Current;
         var reply = new ListMembersReply
         {

@@ -21,7 +21,7 @@ internal sealed class OrderReach(NodeFacts node, IOrderDesk orders, IKeyDesk key
         // Without a majority a restarted member gets no keys, and who has none believes whoever refuses it: that must not bar the way out.
         if ((standing.Aside ?? (isForLostMajority ? null : held.Refused)) is { } why)
             throw Refusal(why);
-        if (Doctor.OfShutOut(held, node) is { } shutOut)
+        if (Exclusion.OfShutOut(held, node) is { } shutOut)
         {
             // An operator who has revoked every node has no other to undo it on.
             return kind == OrderKind.Approve

@@ -8,6 +8,9 @@ namespace Crux.Services.Operator;
 /// <param name="Stranger">Who answered, where it named itself as another flock of the same secret.</param>
 public sealed record ProbeResult(ProbeOutcome Udp, ProbeOutcome Tcp, ForeignSighting? Stranger)
 {
+    /// <summary>Hellos sent: one lost datagram must not look like a firewall.</summary>
+    public const int Hellos = 3;
+
     /// <summary>Whether who answered takes itself for being at another address.</summary>
     public bool NamesAnother { get; init; }
 }

@@ -19,7 +19,7 @@ internal static class StrayDatagrams
     /// <summary>For the status; null where they are few, or of long ago.</summary>
     public static string? Warning(GetStatusReply status, Traffic ofLate, FlockStanding standing, GroupSnapshot view)
     {
-        var recent = status.Unread.Where(source => source.Ago.ToTimeSpan() < Doctor.Recent && !(NetAddress.TryParse(source.Address, out var from) && standing.HasMemberAt(from, view))).ToList();
+        var recent = status.Unread.Where(source => source.Ago.ToTimeSpan() < Doctor.Recent && !(NetAddress.TryParse(source.Address, out var from) && (standing.HasMemberAt(from, view) || standing.IsDoctorAt(from)))).ToList();
         if (OfAnybody(ofLate, standing, view) is null)
             recent.RemoveAll(source => source.Why is nameof(RejectReason.Length));
         if (!AreMany(ofLate) || recent is not [var last, ..])

@@ -50,6 +50,7 @@ internal sealed class KeyDesk
     private (NetAddress Address, ulong Salt)? _speaker;
     private Instant _unreadUntil;
     private Instant? _unledSince;
+    private bool _isDenied;
 
     public KeyDesk(FlockState state, Mail mail, KeyOrders orders)
     {
@@ -110,6 +111,7 @@ internal sealed class KeyDesk
         Pending = [.. _state.Admission.Pending.Where(asker => !_state.View.IsLive(asker.Address) && !Absence.IsLong(_state, asker.AskedAt))],
         ShutOut = [.. _orders.Barred.Take(KeyReport.MaxShutOut)],
         Refused = Refused,
+        IsDenied = _isDenied && Refused is not null,
     };
 
     // A leader that was revoked must not make the keys that are to leave it out.
@@ -334,6 +336,7 @@ internal sealed class KeyDesk
         if (Ring.Active is { } active && _state.MayFollow(active.Id.Lineage))
             return true;
         var was = Refused;
+        _isDenied = why == Admittance.Revoked;
         Refused = why == Admittance.Pending
             ? $"The operator approves each node of this flock, and has not approved this one yet: run 'crux node approve {_state.Id}' on a member."
             : $"The operator has shut this node out. Run 'crux node approve {_state.Id}' on a member to let it in again.";

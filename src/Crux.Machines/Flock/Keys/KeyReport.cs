@@ -55,4 +55,7 @@ public sealed record KeyReport
 
     /// <summary>Why the flock gives this node no keys, and what to do; null where nobody refuses it.</summary>
     public string? Refused { get; init; }
+
+    /// <summary>Whether it is <see cref="Refused"/> by the operator's order, and not for want of one.</summary>
+    public bool IsDenied { get; init; }
 }
