@@ -66,14 +66,14 @@ internal sealed class Ledger
             return _carried.Exists(it => it.To == _sources && it.Carried == former && it.Changed is { Count: > 0 });
     }
 
-    /// <summary>The batches of which this code has a run already, with another history than that seed had under a former one.</summary>
+    /// <summary>The batches of which this code has a run already, which came out otherwise than that seed did under a former one.</summary>
     public IReadOnlyList<string> ChangedSince(string former)
     {
         lock (_gate)
         {
-            var then = _runs.Where(run => run.Trace is not null).ToLookup(run => (run.Code, run.Batch, run.Seed), run => run.Trace);
+            var then = _runs.Where(run => run.Trace is not null).ToLookup(run => (run.Code, run.Batch, run.Seed));
             return [.. _runs.Where(run => SourcesOf(run) == _sources)
-                .Where(run => then[(run.Code.Replace(_sources, former, StringComparison.Ordinal), run.Batch, run.Seed)].Any(trace => trace != run.Trace))
+                .Where(run => then[(run.Code.Replace(_sources, former, StringComparison.Ordinal), run.Batch, run.Seed)].Any(was => Succession.Difference(was, run) is not null))
                 .Select(run => run.Batch).Distinct()];
         }
     }
@@ -118,12 +118,17 @@ internal sealed class Ledger
         }
     }
 
-    /// <summary>Forgets the adopted runs of a batch, and keeps those that this code made.</summary>
+    /// <summary>Forgets the adopted runs of a batch, and keeps those that this code made. What was adopted without a look, since nothing seemed changed, waits for one again.</summary>
     public void Withdraw(string batchKey)
     {
         lock (_gate)
         {
             _runs.RemoveAll(run => SourcesOf(run) == _sources && run.Batch == batchKey && run.RanUnder is not null);
+            foreach (var carried in _carried.FindAll(it => it.To == _sources && it.Reran == _sources))
+            {
+                GiveBack(carried.Unsampled, carried.Carried);
+                _carried[_carried.IndexOf(carried)] = carried with { Unsampled = [], Changed = [.. (carried.Changed ?? []).Union([batchKey])] };
+            }
             WriteAll();
         }
     }
@@ -145,6 +150,15 @@ internal sealed class Ledger
             _carried.Add(carried);
             Tidy();
             WriteAll();
+        }
+    }
+
+    private void GiveBack(IReadOnlyList<string> batchKeys, string former)
+    {
+        for (var i = 0; i < _runs.Count; i++)
+        {
+            if (_runs[i] is { RanUnder: not null } run && SourcesOf(run) == _sources && batchKeys.Contains(run.Batch))
+                _runs[i] = run with { Code = run.Code.Replace(_sources, former, StringComparison.Ordinal) };
         }
     }
 

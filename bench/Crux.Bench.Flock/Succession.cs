@@ -18,6 +18,7 @@ internal sealed class Succession(IReadOnlyList<Batch> batches, Ledger ledger, st
 
     private readonly Stopwatch _wall = Stopwatch.StartNew();
     private readonly List<string> _equal = [];
+    private readonly HashSet<Batch> _unfinished = [];
     private readonly SortedSet<string> _changed = new(ledger.ChangedSince(code), StringComparer.Ordinal);
 
     /// <summary>Does it.</summary>
@@ -35,12 +36,20 @@ internal sealed class Succession(IReadOnlyList<Batch> batches, Ledger ledger, st
         }
         foreach (var (batch, run) in SampleOf(former))
         {
-            if (_changed.Contains(batch.Key) || _wall.Elapsed + TimeSpan.FromSeconds(run.WallSeconds) > budget || rerun(batch, run.Seed, budget - _wall.Elapsed) is not { } again)
+            if (_changed.Contains(batch.Key) || _wall.Elapsed + TimeSpan.FromSeconds(run.WallSeconds) > budget)
                 continue;
+            if (rerun(batch, run.Seed, budget - _wall.Elapsed) is not { } again)
+            {
+                tell($"{run.Name()}: given up, though it had the time that it took then. Its scenario waits for a larger --budget.");
+                _unfinished.Add(batch);
+                continue;
+            }
             if (Difference(run, again) is { } difference)
             {
                 tell($"{run.Name()}: {difference}. This code makes other histories of that scenario than {code}: its runs stay behind.");
                 _changed.Add(batch.Key);
+                // Else the next attempt might draw other seeds, and know nothing of this one.
+                ledger.Add(again);
                 continue;
             }
             tell($"{run.Name()}: the same, {run.WallSeconds} s then and {again.WallSeconds} s now");
@@ -48,7 +57,7 @@ internal sealed class Succession(IReadOnlyList<Batch> batches, Ledger ledger, st
         }
         // Where one scenario has changed, now or when some of these runs were carried over before, another may have: only what was looked at is adopted.
         var differs = _changed.Count > 0 || ledger.Differs(code);
-        var adopted = former.Where(it => !_changed.Contains(it.Batch.Key) && (!differs || IsSampled(it.Runs))).ToList();
+        var adopted = former.Where(it => !_changed.Contains(it.Batch.Key) && !_unfinished.Contains(it.Batch) && (!differs || IsSampled(it.Runs))).ToList();
         if (_equal.Count == 0 || adopted.Count == 0)
         {
             tell(former.Exists(it => _changed.Contains(it.Batch.Key)) ? "Nothing is carried over." : Invariant($"The shortest run took longer than the budget of {budget.TotalMinutes:0.##} min: nothing is carried over. Give it more with --budget."));

@@ -64,9 +64,32 @@ public sealed class LedgerTests : IDisposable
             "figure" => Run(seed) with { Figures = new() { [Settled] = 0.31 } },
             _ => Run(seed) with { Broken = ["OneView"] },
         }));
-        Assert.Empty(Open().Of(_batch));
-        Assert.Equal(2, Open().FormerOf(_batch, "former").Count);
         Assert.Contains("Nothing is carried over", _told[^1], StringComparison.Ordinal);
+        // Nor the next time, when all that runs again would be the same.
+        Assert.False(Carry(Open(), Run));
+        Assert.Null(Assert.Single(Open().Of(_batch)).RanUnder);
+    }
+
+    [Fact]
+    public void A_scenario_of_which_one_run_ends_no_more_is_not_carried_over()
+    {
+        Former(1, 2);
+        Assert.False(Carry(Open(), seed => seed == 1 ? Run(seed) : null));
+        Assert.Equal(2, Open().FormerOf(_batch, "former").Count);
+    }
+
+    [Fact]
+    public void What_was_adopted_without_a_look_waits_again_once_another_scenario_turns_out_to_have_changed()
+    {
+        var large = new Batch("large 8 0", _batch.Scenario, 5, []);
+        Former(1);
+        Open("former").Add(Run(1) with { Code = Code("former"), Batch = large.Key, WallSeconds = 3_600 });
+        new Succession([_batch, large], Open(), "former", CodeIdentity.OfSources, TimeSpan.FromMinutes(1)).Carry((_, seed, _) => Run(seed), _told.Add);
+        Assert.Single(Open().Of(large));
+        Open().Withdraw(_batch.Key);
+        Assert.Empty(Open().Of(large));
+        Assert.Single(Open().FormerOf(large, "former"));
+        Assert.True(Open().Differs("former"));
     }
 
     [Fact]
@@ -80,7 +103,7 @@ public sealed class LedgerTests : IDisposable
         Assert.True(new Succession([_batch, other, large], Open(), "former", CodeIdentity.OfSources, TimeSpan.FromMinutes(1)).Carry(
             (batch, seed, _) => Run(seed) with { Batch = batch.Key, Trace = batch == other ? "another" : $"trace of {seed}" }, _told.Add));
         Assert.Equal(2, Open().Of(_batch).Count);
-        Assert.Empty(Open().Of(other));
+        Assert.Equal("another", Assert.Single(Open().Of(other)).Trace);
         // Nobody looked at it, and since one has changed it may have.
         Assert.Empty(Open().Of(large));
         Assert.Single(Open().FormerOf(large, "former"));
@@ -100,7 +123,7 @@ public sealed class LedgerTests : IDisposable
             Assert.True(new Succession(all, Open(), "former", CodeIdentity.OfSources, TimeSpan.FromMinutes(1)).Carry(
                 (batch, seed, _) => inTime.Contains(batch.Key) ? Run(seed) with { Batch = batch.Key, Trace = batch == all[1] ? "another" : $"trace of {seed}" } : null, _told.Add));
         }
-        Assert.Equal([1, 0, 1, 0], all.Select(batch => Open().Of(batch).Count));
+        Assert.Equal([1, 0, 1, 0], all.Select(batch => Open().Of(batch).Count(run => run.RanUnder is not null)));
         Assert.Single(Open().FormerOf(all[3], "former"));
     }
 
