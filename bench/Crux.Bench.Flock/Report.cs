@@ -26,7 +26,8 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
             .AppendLine("seeds that ran; of fewer than a hundred there is no p99. Crashes, partitions, sick nodes and long rests begin with a settled flock (docs/simulator.md), cold starts don't.")
             .AppendLine("Such a flock is seconds old when it is struck, and one of 10k may have no keys of its own yet. Machines and lines are of any speed where a row names none; *in service* has both keys and limits.")
             .AppendLine("A replay comes to the boot that accepted it, from where it came, within 90 s (5 minutes in keys-apart).")
-            .AppendLine("What goes out *per node* is the mean over the nodes of a run; `crux sim run --json` has their median, p99 and greatest.").AppendLine()
+            .AppendLine("What goes out *per node* is the mean over the nodes of a run; `crux sim run --json` has their median, p99 and greatest.")
+            .AppendLine("Bytes are those of the UDP payload, unless a row says *with headers*. A frame's overhead and its single decryption hang on no seed: `FrameGateTests` holds them.").AppendLine()
             .AppendLine("*Adopted*: run by former code, and counted because those that ran again under this one had the same trace hash and figures (docs/adr/0030); `flock.json` names them.")
             .AppendLine("*Formerly*: measured before the code changed in what that scenario meets, and not yet again; real time, before it changed at all.").AppendLine()
             .AppendLine(Invariant($"Last ran on: {machine}; code {CodeIdentity.OfSources}. Virtual time hangs on no machine; a row of real time names its own.")).AppendLine()
@@ -53,7 +54,7 @@ internal sealed class Report(string folder, string machine, int sweepNodes, IRea
                 continue;
             text.AppendLine().AppendLine(Invariant($"## By {sweep.Name}, {sweepNodes} nodes")).AppendLine()
                 .AppendLine(Invariant($"![{sweep.Name}](flock-{sweep.Name}.svg)")).AppendLine()
-                .AppendLine(Invariant($"| {sweep.Axis} | full view, median | worst | bytes of a node's cold start, worst | seeds | broke an invariant |")).AppendLine("|---|---|---|---|---|---|");
+                .AppendLine(Invariant($"| {sweep.Axis} | full view, median | worst | bytes of the busiest node's cold start, worst | seeds | broke an invariant |")).AppendLine("|---|---|---|---|---|---|");
             foreach (var (point, its) in points.Zip(runs))
                 text.AppendLine(Invariant($"| {point.At} | {Seconds(point, point.FullView?.Median)} | {Seconds(point, point.FullView?.Max)}{Never(point.FullView is null ? 0 : point.Never)} | {point.ColdBytes?.Max:N0} | {point.Seeds}{Adopted(its.Count(IsAdopted), ledger.RanAgain(its))} | {point.Broken} |"));
             File.WriteAllText(Path.Combine(folder, $"flock-{sweep.Name}.svg"), SweepSvg.Draw(sweep, sweepNodes, points));

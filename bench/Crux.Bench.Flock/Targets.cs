@@ -13,7 +13,7 @@ internal static class Targets
     /// </summary>
     private const double EvictionBound = 1e-12;
 
-    /// <summary>Targets that share a scenario share its runs.</summary>
+    /// <summary>Targets that share a scenario share its runs. The ledger knows a figure by its name alone: one that is measured otherwise needs another.</summary>
     public static IReadOnlyList<Target> All { get; } =
     [
         .. Cold("cold-1k", 1000, 1.5, 1_000), .. Cold("cold-1k-loss30", 1000, 3.5, 1_000), .. Cold("cold-1k-aes", 20, 1.5, 1_000),
@@ -23,27 +23,30 @@ internal static class Targets
         Of("bytes out per node for a cold start, 10k", "cold-10k", 30, Counts.Worst, 200_000, "B", run => run.ColdStart?.Bytes.Mean),
         Of("a node's busiest second of a cold start, 10k", "cold-10k", 30, Counts.Worst, 1_500_000, "B", run => run.PeakBytesPerSecond.Max),
         Of("wall time of a cold start, 10k", "cold-10k", 30, Counts.Worst, 30, "s", run => run.WallSeconds) with { IsRealTime = true },
-        Of("at rest, out per node, with headers, 1k", "steady", 10, Counts.P99, 420, "B/s", run => run.Steady?.BytesWithHeaders.Mean),
-        Of("at rest, datagrams out per node, 1k", "steady", 10, Counts.P99, 4, "/s", run => run.Steady?.Datagrams.Mean),
-        Of("at rest, out per node, with headers, 10k", "steady-10k", 3, Counts.Worst, 420, "B/s", run => run.Steady?.BytesWithHeaders.Mean),
-        Of("at rest, datagrams out per node, 10k", "steady-10k", 3, Counts.Worst, 4, "/s", run => run.Steady?.Datagrams.Mean),
+        Of("at rest, out per node, with headers, 1k", "steady", 1000, Counts.P99, 420, "B/s", run => run.Steady?.BytesWithHeaders.Mean),
+        Of("at rest, datagrams out per node, 1k", "steady", 1000, Counts.P99, 4, "/s", run => run.Steady?.Datagrams.Mean),
+        Of("at rest, out per node, with headers, 10k", "steady-10k", 30, Counts.Worst, 420, "B/s", run => run.Steady?.BytesWithHeaders.Mean),
+        Of("at rest, datagrams out per node, 10k", "steady-10k", 30, Counts.Worst, 4, "/s", run => run.Steady?.Datagrams.Mean),
         Crash(0.01, 4), Crash(0.1, 5), Crash(0.3, 8),
         Crash10k(1, 4), Crash10k(10, 5), Crash10k(30, 8),
-        Of("ten crashes at once known to all, 1k", "crash-ten", 100, Counts.P99, 5, "s", run => Awaited(run, "crashesKnown")),
-        Of("view changes of ten crashes, 1k", "crash-ten", 100, Counts.P99, 1, "", run => run.ViewChanges),
+        .. Patient(5,
+            Of("ten crashes at once known to all, 1k", "crash-ten", 1000, Counts.P99, 5, "s", run => Awaited(run, "crashesKnown")),
+            Of("view changes of ten crashes, 1k", "crash-ten", 1000, Counts.P99, 1, "", run => run.ViewChanges)),
         FalseEvictions("rest-loss10", "10 % loss"), FalseEvictions("rest-loss20", "20 % loss"), FalseEvictions("rest-loss30", "30 % loss"),
         FalseEvictions("rest-bursts", "bursts of up to 40 % of any 4 s"),
-        Of("80 % inbound loss on 1 %: removed, 1k", "sick-deaf", 20, Counts.P99, 15, "s", run => Awaited(run, "removed")),
-        Of("flip-flop on 1 %: removed, 1k", "sick-flip-flop", 20, Counts.P99, 15, "s", run => Awaited(run, "removed")),
-        Of("80 % inbound loss on 1 %: comebacks of one of them", "sick-deaf", 20, Counts.Worst, 1, "", run => run.Comebacks),
-        Of("flip-flop on 1 %: comebacks of one of them", "sick-flip-flop", 20, Counts.Worst, 1, "", run => run.Comebacks),
-        Of("healthy nodes evicted meanwhile", "sick-flip-flop", 20, Counts.Sum, 0, "", run => run.EvictionsFalse),
+        .. Patient(15,
+            Of("80 % inbound loss on 1 %: removed, 1k", "sick-deaf", 1000, Counts.P99, 15, "s", run => Awaited(run, "removed")),
+            Of("80 % inbound loss on 1 %: comebacks of one of them", "sick-deaf", 1000, Counts.Worst, 1, "", run => run.Comebacks),
+            Of("80 % inbound loss on 1 %: healthy nodes evicted", "sick-deaf", 1000, Counts.Sum, 0, "", run => run.EvictionsFalse)),
+        Of("flip-flop on 1 %: removed, 1k", "sick-flip-flop", 1000, Counts.P99, 15, "s", run => Awaited(run, "removed")),
+        Of("flip-flop on 1 %: comebacks of one of them", "sick-flip-flop", 1000, Counts.Worst, 1, "", run => run.Comebacks),
+        Of("healthy nodes evicted meanwhile", "sick-flip-flop", 1000, Counts.Sum, 0, "", run => run.EvictionsFalse),
         Of("80 % inbound loss on 1 % for 25 minutes: comebacks of one of them, 300 nodes", "sick-deaf-long", 10, Counts.Worst, 1, "", run => run.Comebacks),
         Of("flip-flop on 1 % for 25 minutes: comebacks of one of them, 300 nodes", "sick-flip-flop-long", 10, Counts.Worst, 1, "", run => run.Comebacks),
         Of("a rack's uplink fails four times: healthy nodes evicted, 100 nodes", "flapping-rack", 20, Counts.Sum, 0, "", run => run.EvictionsFalse),
         Of("80 % outbound loss on 1 %: removed, 1k", "sick-mute", 20, Counts.Worst, 60, "s", run => Awaited(run, "removed")),
         Of("80 % outbound loss on 1 %: comebacks of one of them", "sick-mute", 20, Counts.Worst, 1, "", run => run.Comebacks),
-        FencedChange(0.01, 7), FencedChange(0.3, 12),
+        FencedChange(1_000, 1000, 0.01, 7), FencedChange(1_000, 1000, 0.3, 12), FencedChange(100, 100, 0.01, 7), FencedChange(100, 100, 0.3, 12),
         .. CutOff(0.01), .. CutOff(0.3),
         Of("a leader crashes: all follow another, 100 nodes", "leader-crash", 100, Counts.P99, 7, "s", run => Awaited(run, "successor")),
         Of("the leader stands still: a successor, 100 nodes", "leader-pause", 100, Counts.P99, 7, "s", run => Awaited(run, "successor")),
@@ -145,10 +148,10 @@ internal static class Targets
     private static Target Links(int nodes, int seeds) => With(
         Of(FormattableString.Invariant($"bursts of their own on each way of each link: healthy nodes evicted, {nodes} nodes"), "rest-links", seeds, Counts.Sum, 0, "", run => run.EvictionsFalse), nodes, loss: null);
 
-    private static Target FencedChange(double loss, double limit)
+    private static Target FencedChange(int nodes, int seeds, double loss, double limit)
     {
         var target = With(
-            Of(FormattableString.Invariant($"fenced leader after the last one's crash, 100 nodes, {100 * loss} % loss"), "leader-crash", 100, Counts.P99, limit, "s", run => Awaited(run, "successor")), 100, loss, limit);
+            Of(FormattableString.Invariant($"fenced leader after the last one's crash, {nodes} nodes, {100 * loss} % loss"), "leader-crash", seeds, Counts.P99, limit, "s", run => Awaited(run, "successor")), nodes, loss, limit);
         return target with
         {
             Scenario = target.Scenario with
@@ -161,6 +164,8 @@ internal static class Targets
 
     private static Target Of(string what, string scenario, int seeds, Counts counts, double limit, string unit, Func<RunResult, double?> figure) =>
         new(what, ScenarioLibrary.Read(scenario), seeds, counts, limit, unit, figure);
+
+    private static IEnumerable<Target> Patient(double limit, params Target[] targets) => targets.Select(target => With(target, target.Scenario.Nodes, loss: null, limit));
 
     // Where more is lost, more time is promised; what is awaited gets three times that, so that a late one is measured too.
     private static Target With(Target target, int nodes, double? loss, double? limit = null) => target with
