@@ -76,6 +76,17 @@ public sealed class ScenarioRunTests
         AssertHeld(new ScenarioRun(ScenarioReader.Read("deaf.json", Encoding.UTF8.GetBytes(text)), 579).Run(TestContext.Current.CancellationToken));
     }
 
+    /// <summary>As after a wrong flock file. Two evicted each other, twice; one that came to nine had no keys in use until it compared notices, half a minute later.</summary>
+    [Theory, InlineData(2, 20), InlineData(10, 25)]
+    public void One_that_had_keys_alone_and_is_started_anew_joins_without_a_stir(int nodes, ulong seed)
+    {
+        var text = $$"""
+            { "nodes": {{nodes}}, "runOn": "40s", "expect": { "viewChanges": 2 }, "timeline": [{ "do": "partition", "nodes": [0] }, { "do": "crash", "nodes": [0], "at": "20s" }, { "do": "heal" },
+              { "do": "powerOn", "nodes": [0], "after": "2s" }, { "do": "await", "what": "keys", "within": "12s" }] }
+            """;
+        AssertHeld(new ScenarioRun(ScenarioReader.Read("cured.json", Encoding.UTF8.GetBytes(text)), seed).Run(TestContext.Current.CancellationToken));
+    }
+
     [Fact]
     public void The_leader_is_whom_most_follow_though_the_first_node_is_cut_off()
     {

@@ -42,7 +42,11 @@ internal sealed class NoticeChoice(FlockState state)
             // Who follows nobody takes a revoked leader for a stranger, no worse: others may have no keys but its, and only under these do they hear of the order (ADR 0058).
             if (known is not null && state.Admission.IsRevoked(notice.Leader))
                 return false;
-            if (notice.Lineage == fence.Lineage && notice.Term > fence.Term)
+            // A leader that was started anew may lack what its former notice names. Who went by that could no longer give it the keys with which it still speaks.
+            if (notice.Term < fence.Term && !fence.IsMine && known is not null && known.Lineage != notice.Lineage && state.Gate.Ring.Active is not null)
+                return false;
+            // Who was started anew alone leads at once, and may meet a flock's keys a moment before its leader.
+            if (notice.Lineage == fence.Lineage ? notice.Term > fence.Term : state.Uuid == 0 && fence.IsMine && known is not null && state.Gate.Ring.Active is null)
                 Waiting = notice;
             return Waiting is null && notice.Lineage == fence.Lineage && (notice.Leader == fence.Leader || (notice.Term < fence.Term && MayHaveLed(notice.Leader, known)))
                 && IsNews(notice, known);
