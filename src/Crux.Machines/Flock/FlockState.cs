@@ -143,6 +143,9 @@ internal sealed class FlockState
     /// <summary>While it lies ahead, this node hears little of what it should: others that seem silent may not be.</summary>
     public Instant HearsPoorlyUntil { get; set; }
 
+    /// <summary>It heard poorly, and the probes of its trial said so too: until then it expects to be evicted.</summary>
+    public Instant DeafUntil { get; set; }
+
     /// <summary>When a member last said that most answers of this node are lost; null where none did.</summary>
     public Instant? CalledMuteAt { get; set; }
 

@@ -65,15 +65,15 @@ public sealed class ScenarioRunTests
     public void A_replay_comes_from_where_it_was_sent_though_its_sender_has_moved(ulong seed) =>
         AssertHeld(new ScenarioRun(ScenarioLibrary.Read("mishaps"), seed).Run(TestContext.Current.CancellationToken));
 
-    /// <summary>Found by this seed, and by 51 of sick-deaf: it took itself for well, and answered its eviction by a new life.</summary>
-    [Fact]
-    public void A_deaf_node_whose_beats_cease_before_they_are_few_stays_out()
+    /// <summary>One answered its eviction by a new life: its beats had ceased before they were few (579), some more had just come (33), or it asked those who were still to evict it (38).</summary>
+    [Theory, InlineData(30, 1, 579), InlineData(1_000, 10, 33), InlineData(1_000, 10, 38)]
+    public void A_node_whose_trial_shows_it_deaf_stays_out(int nodes, int deaf, ulong seed)
     {
-        var text = """
-            { "nodes": 30, "start": "settled", "network": { "loss": 0.01 }, "runOn": "20s", "expect": { "comebacks": 0 },
-              "timeline": [{ "do": "await", "what": "rest" }, { "do": "loss", "nodes": 1, "inbound": 0.8, "after": "5s" }, { "do": "await", "what": "fullView", "within": "15s" }] }
+        var text = $$"""
+            { "nodes": {{nodes}}, "start": "settled", "network": { "loss": 0.01 }, "runOn": "5s", "expect": { "comebacks": 0 },
+              "timeline": [{ "do": "await", "what": "rest" }, { "do": "loss", "nodes": {{deaf}}, "inbound": 0.8, "after": "5s" }, { "do": "await", "what": "fullView", "within": "15s" }] }
             """;
-        AssertHeld(new ScenarioRun(ScenarioReader.Read("deaf.json", Encoding.UTF8.GetBytes(text)), 579).Run(TestContext.Current.CancellationToken));
+        AssertHeld(new ScenarioRun(ScenarioReader.Read("deaf.json", Encoding.UTF8.GetBytes(text)), seed).Run(TestContext.Current.CancellationToken));
     }
 
     /// <summary>As after a wrong flock file. Two evicted each other, twice; one that came to nine had no keys in use until it compared notices, half a minute later.</summary>

@@ -101,8 +101,11 @@ internal sealed class Hearing(FlockState state, Observers observers, HearingTest
             return;
         _lookDue = state.Now + (state.Options.BeatPeriod / 8);
         Look();
-        if (IsPoor)
-            state.HearsPoorlyUntil = state.Now + state.Options.BeatPeriod;
+        if (!IsPoor)
+            return;
+        state.HearsPoorlyUntil = state.Now + state.Options.BeatPeriod;
+        if (_probes?.ManyAt is { } at && MissesProbes)
+            state.DeafUntil = at + StandsFor;
     }
 
     private void Look()

@@ -99,7 +99,7 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
     /// </summary>
     public bool AsksFirst(MemberRecord verdict, NetAddress from)
     {
-        if (!IsUnderWay && (IsWaryOf(verdict, from) || (verdict.Status == RecordStatus.Evicted && state.Now < state.HearsPoorlyUntil && IsNews(verdict) && IsOneOfMine(from))))
+        if (!IsUnderWay && (IsWaryOf(verdict, from) || (verdict.Status == RecordStatus.Evicted && (IsDeaf || state.Now < state.HearsPoorlyUntil) && IsNews(verdict) && IsOneOfMine(from))))
             Begin(verdict, from, TimeSpan.Zero);
         return IsUnderWay;
     }
@@ -129,6 +129,9 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
 
     // Such a node hears of its eviction at once, and is answered as badly as one that is deaf.
     private bool WasCalledMute => state.Now - state.CalledMuteAt < GivesUpAfter;
+
+    // Neither a few lucky beats nor the few answers that come at first speak for it.
+    private bool IsDeaf => state.Now < state.DeafUntil;
 
     private bool ReachesFew => 2 * state.View.ReachableCount < state.View.LiveCount;
 
@@ -230,7 +233,7 @@ internal sealed class Probation(FlockState state, Census census, Leadership lead
     // before all had time to is asked anew.
     private void DecideFor(TimeSpan asked, int against, bool isEnough)
     {
-        var cutTime = state.IsOut || against > Few * _words.Count ? LongestCutTime : CutTime;
+        var cutTime = state.IsOut || IsDeaf || against > Few * _words.Count ? LongestCutTime : CutTime;
         if (asked < cutTime)
             return;
         if (_wordsFrom - _begunAt < cutTime)
