@@ -15,7 +15,8 @@ if (chosen.Count == 0)
     Console.Error.WriteLine($"Nothing is called '{asked.Only}'. --list shows what there is.");
     return Request.BadUsage;
 }
-Crux.Cli.SimulationRuntime.Choose(chosen.Max(batch => batch.Scenario.Nodes), chosen.Sum(batch => batch.Wanted));
+if (chosen.Any(batch => Crux.Cli.SimulationRuntime.PaysFor(batch.Scenario, batch.Wanted)))
+    Crux.Cli.SimulationRuntime.Choose(chosen.Max(batch => batch.Scenario.Nodes));
 using var stopping = new CancellationTokenSource();
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
 using var end = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Runtime;
 using System.Runtime.InteropServices;
+using Crux.Simulator.Scenarios;
 
 namespace Crux.Cli;
 
@@ -16,6 +17,9 @@ internal static partial class SimulationRuntime
     /// <summary>Nodes of all seeds together from which it pays. A thousand are over half a second sooner without it.</summary>
     public const int LeastNodes = 3_000;
 
+    /// <summary>Nodes times virtual seconds from which it pays for fewer nodes too: some ten seconds of real time.</summary>
+    public const int LeastNodeSeconds = 100_000;
+
     private const string Self = "/proc/self/exe";
     private const string ServerHeap = "DOTNET_gcServer";
 
@@ -25,17 +29,37 @@ internal static partial class SimulationRuntime
     /// <summary>For <see cref="Simulator.Scenarios.Running.ScenarioRun.Chore"/>, of one run at a time; null where there is none.</summary>
     public static Func<bool>? Chore { get; private set; }
 
-    /// <summary>Begins anew where so many nodes want it. Returns where they don't, and where it can't be done: a simulation is right without it, and slower.</summary>
-    public static void Choose(int nodes, int seeds)
+    /// <summary>Whether so many seeds of a scenario are enough work for <see cref="Choose"/>.</summary>
+    public static bool PaysFor(ScenarioFile scenario, int seeds)
+    {
+        var nodes = (long)scenario.Nodes * seeds;
+        return nodes >= LeastNodes || nodes * LeastDurationOf(scenario).TotalSeconds >= LeastNodeSeconds;
+    }
+
+    /// <summary>Begins anew for worlds of so many nodes. Returns where that is done, and where it can't be: a simulation is right without it, and slower.</summary>
+    public static void Choose(int nodes)
     {
         // A host that only uses these commands is not to be replaced by one.
-        if ((long)nodes * seeds < LeastNodes || Assembly.GetEntryAssembly() != typeof(SimulationRuntime).Assembly || !File.Exists(Self))
+        if (Assembly.GetEntryAssembly() != typeof(SimulationRuntime).Assembly || !File.Exists(Self))
             return;
         // Whoever sets it, the user or this, has decided.
         if (!GCSettings.IsServerGC && Environment.GetEnvironmentVariable(ServerHeap) is null)
             BeginAnew(nodes);
         if (GCSettings.IsServerGC && HugePages.Ask() is var (start, bytes))
             Chore = new Headroom(start, Math.Min(bytes, YoungBytesFor(nodes))).TryGrow;
+    }
+
+    // What is awaited may come at once.
+    private static TimeSpan LeastDurationOf(ScenarioFile scenario)
+    {
+        var (now, end) = (TimeSpan.Zero, TimeSpan.Zero);
+        foreach (var step in scenario.Timeline)
+        {
+            now = step.At ?? (now + step.After);
+            var until = now + step.For.GetValueOrDefault();
+            end = until > end ? until : end;
+        }
+        return end + scenario.RunOn;
     }
 
     private static IEnumerable<(string Name, string Value)> SettingsFor(int nodes) =>

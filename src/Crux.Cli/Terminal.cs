@@ -15,6 +15,9 @@ internal sealed record Terminal
     /// <summary>Columns of the screen; null where output goes to a file or a pipe, and lines are never broken.</summary>
     public int? Width { get; init; }
 
+    /// <summary>Whether <see cref="Error"/> is a screen, wherever the answer goes: somebody waits there, and wants to see progress.</summary>
+    public bool IsWatched { get; init; }
+
     /// <summary>Whether colours are shown.</summary>
     public bool Colours { get; init; }
 
@@ -33,6 +36,7 @@ internal sealed record Terminal
             Out = Console.Out,
             Error = Console.Error,
             Width = screen ? ScreenWidth() : null,
+            IsWatched = !Console.IsErrorRedirected,
             Colours = screen && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR")) && Environment.GetEnvironmentVariable("TERM") is not ("dumb" or null),
             ReaderLeaves = OutputReader.LeaveAsync,
             Variable = Environment.GetEnvironmentVariable,

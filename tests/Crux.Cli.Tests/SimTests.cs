@@ -161,6 +161,20 @@ public sealed class SimTests
     }
 
     [Fact]
+    public async Task Who_watches_many_seeds_is_told_of_each_that_fails_beside_the_answer()
+    {
+        using var folder = new TemporaryFolder();
+        var file = folder.At("mine.json");
+        await File.WriteAllTextAsync(file, """{ "nodes": 2, "expect": { "leastReplays": 1 } }""", TestContext.Current.CancellationToken);
+        string[] arguments = ["sim", "run", file, "--seed", "7", "--seeds", "2", "--json"];
+        var watched = await Transcript.OfAsync(arguments, new Dictionary<string, string>(), width: 80);
+        Assert.Contains($"Failed: crux sim run {file} --seed 7", watched.Error, StringComparison.Ordinal);
+        Assert.Contains($"Failed: crux sim run {file} --seed 8", watched.Error, StringComparison.Ordinal);
+        Assert.Equal(2, watched.Json.GetProperty("seeds").GetInt32());
+        Assert.Empty((await Transcript.OfAsync(arguments)).Error);
+    }
+
+    [Fact]
     public async Task A_file_of_any_name_is_named_so_that_a_shell_finds_it_and_is_not_drawn_over()
     {
         using var folder = new TemporaryFolder();

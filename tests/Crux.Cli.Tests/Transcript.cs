@@ -13,7 +13,7 @@ internal sealed record Transcript(int Code, string Out, string Error)
     {
         using var output = new StringWriter();
         using var error = new StringWriter();
-        var terminal = new Terminal { Out = output, Error = error, Width = width, Variable = name => environment.GetValueOrDefault(name) };
+        var terminal = new Terminal { Out = output, Error = error, Width = width, IsWatched = width is not null, Variable = name => environment.GetValueOrDefault(name) };
         var code = await CruxCommand.RunAsync(arguments, terminal, stop ?? TestContext.Current.CancellationToken);
         return new Transcript(code, output.ToString(), error.ToString());
     }

@@ -48,9 +48,10 @@ internal static class SimCommand
                     () =>
                     {
                         var scenario = Read(parsed.GetValue(file)!, out var isPipe);
+                        var size = parsed.GetValue(nodes) ?? scenario.Nodes;
                         // What came through a pipe can't be read again.
-                        if (!isPipe)
-                            SimulationRuntime.Choose(parsed.GetValue(nodes) ?? scenario.Nodes, parsed.GetValue(seeds)!.Value);
+                        if (!isPipe && SimulationRuntime.PaysFor(scenario with { Nodes = size }, parsed.GetValue(seeds)!.Value))
+                            SimulationRuntime.Choose(size);
                         return new SimRun(run, parsed.GetValue(seed), parsed.GetValue(seeds)!.Value, parsed.GetValue(parallel) ?? Environment.ProcessorCount, parsed.GetValue(svg))
                             .Run(scenario, parsed.GetValue(nodes), parsed.GetValue(loss), stop);
                     },

@@ -57,7 +57,7 @@ internal sealed class SimRun(CommandRun run, ulong seed, int seeds, int parallel
     {
         var shown = Stopwatch.StartNew();
         var simulation = new ScenarioRun(scenario, seed, Math.Min(Math.Min(parallel, Environment.ProcessorCount), ScenarioRun.MaxWorkers)) { Chore = SimulationRuntime.Chore };
-        if (run.Terminal.Width is not null && !run.IsJson)
+        if (run.Terminal.IsWatched)
         {
             simulation.Progress = point =>
             {
@@ -82,9 +82,13 @@ internal sealed class SimRun(CommandRun run, ulong seed, int seeds, int parallel
             scenario, seed, seeds, parallel,
             result =>
             {
+                if (!run.Terminal.IsWatched)
+                    return;
                 done++;
-                failed += result.Ok ? 0 : 1;
-                if (run.Terminal.Width is null || run.IsJson || shown.Elapsed < ProgressPeriod)
+                // The answer may be hours away, and after Ctrl-C there is none.
+                if (!result.Ok && ++failed <= SimWords.MostShown)
+                    run.Terminal.Error.WriteLine($"Failed: {replay(result.Seed)}");
+                if (shown.Elapsed < ProgressPeriod)
                     return;
                 shown.Restart();
                 run.Terminal.Error.WriteLine($"{done} of {seeds} seeds, {failed} failed");

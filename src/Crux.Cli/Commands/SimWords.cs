@@ -11,7 +11,7 @@ namespace Crux.Cli.Commands;
 /// <summary>What simulations came to, as JSON and for people.</summary>
 internal static class SimWords
 {
-    private const int MostShown = 20;
+    public const int MostShown = 20;
 
     public static SimRunJson Json(RunResult result, Func<ulong, string> replay) => new(
         result.Scenario,
