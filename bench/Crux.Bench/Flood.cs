@@ -30,7 +30,7 @@ internal static class Flood
         foreach (var node in nodes)
             node.Start();
         await flock.WhenWholeAsync(nodes, LabFlock.Patience, cancellationToken);
-        var leader = await flock.LeaderAsync(nodes[0]);
+        var leader = await flock.LeaderAsync(nodes[0], cancellationToken);
         // One is all that is surely overheard: those who have found each other share the search.
         if (await ear.WaitForExitAsync(LabFlock.Patience, cancellationToken) != 0 || ear.Out.Trim().Split(' ') is not [var overheard, var copy])
             throw new InvalidOperationException($"Nobody was overheard.\n{ear.Story}");

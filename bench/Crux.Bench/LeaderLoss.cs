@@ -48,7 +48,7 @@ internal static class LeaderLoss
     private static async Task<(TimeSpan, LoadReport[])> PlayOnceAsync(bool cut, CancellationToken cancellationToken)
     {
         await using var flock = await LabFlock.StartAsync(Hosts, cancellationToken);
-        var leader = await flock.LeaderAsync(flock.Nodes[0]);
+        var leader = await flock.LeaderAsync(flock.Nodes[0], cancellationToken);
         var survivors = flock.Nodes.Where(node => node != leader).ToList();
         List<LoadServer> surviving = [new(survivors[0], "alive2_1"), new(survivors[1], "alive2_1"), new(survivors[2], "mixed2_1")];
         var lost = new LoadServer(leader, "mixed2_1");

@@ -84,7 +84,7 @@ internal static partial class LeaderStorm
             LabFlock.Patience,
             async () =>
             {
-                var leader = await flock.LeaderAsync(flock.Nodes[0]);
+                var leader = await flock.LeaderAsync(flock.Nodes[0], cancellationToken);
                 if (await leader.StatusAsync() is { LeaderFenced: true } status)
                     voters.UnionWith(status.Voters);
                 return voters.Count > 0 ? null : "Nobody says who votes.";

@@ -20,7 +20,7 @@ internal static class Restart
     private static async Task<IReadOnlyList<Row>> PlayAsync(string how, LabSignal signal, CancellationToken cancellationToken)
     {
         await using var flock = await LabFlock.StartAsync(3, cancellationToken);
-        var leader = await flock.LeaderAsync(flock.Nodes[0]);
+        var leader = await flock.LeaderAsync(flock.Nodes[0], cancellationToken);
         var beneath = flock.Nodes.Skip(1).First(node => node != leader);
         var server = new LoadServer(beneath, "galumph2_3");
         await LabFlock.WhenListedAsync(flock.Nodes, [server], LabFlock.Patience, cancellationToken);

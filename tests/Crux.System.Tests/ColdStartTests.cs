@@ -55,7 +55,7 @@ public sealed class ColdStartTests
         await LabFlock.WhenListedAsync(flock.Nodes, [server], LabFlock.Patience, stopping);
         await Eventually.HoldsAsync(LabFlock.Patience, () => caller.Report.FirstAnswerAt > 0 ? null : caller.Process.Story + server.Process.Story, stopping);
         Assert.Equal(0, (await caller.StopAsync(stopping)).Failed);
-        Assert.All((await flock.Nodes[1].MembersAsync())!.Members, member => Assert.StartsWith("[fd00:77::", member.Address, StringComparison.Ordinal));
+        Assert.All((await flock.Nodes[1].InsistAsync(it => it.MembersAsync(), stopping)).Members, member => Assert.StartsWith("[fd00:77::", member.Address, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class CommandTests
 
         Assert.Equal(["node1", "node2", "node3"], Names(members, "members", "name").Order(StringComparer.Ordinal));
         Assert.Equal(["galumph2_3"], Names(services, "services", "instance"));
-        Assert.Equal((await flock.LeaderAsync(flock.Nodes[1])).Name, leader.GetProperty("leader").GetProperty("name").GetString());
+        Assert.Equal((await flock.LeaderAsync(flock.Nodes[1], stopping)).Name, leader.GetProperty("leader").GetProperty("name").GetString());
         Assert.NotEmpty(Names(boot, "steps", "name"));
 
         async Task<JsonElement> AskAsync(FulcrumHost node, params string[] words)

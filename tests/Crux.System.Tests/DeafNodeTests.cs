@@ -10,7 +10,7 @@ public sealed class DeafNodeTests
     {
         var stopping = TestContext.Current.CancellationToken;
         await using var flock = await LabFlock.StartAsync(3, stopping);
-        var leader = await flock.LeaderAsync(flock.Nodes[0]);
+        var leader = await flock.LeaderAsync(flock.Nodes[0], stopping);
         var deaf = flock.Nodes.First(node => node != leader);
         var others = flock.Nodes.Where(node => node != deaf).ToList();
 

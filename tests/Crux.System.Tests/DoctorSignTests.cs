@@ -40,8 +40,8 @@ public sealed class DoctorSignTests
         await SaysAsync(asker, copy.Host.Address.ToString(), "cloned-identity", stopping);
         await SaysAsync(asker, first.Host.Address.ToString(), "member", stopping);
         await SaysAsync(asker, "", "cloned-identity", stopping);
-        Assert.Contains((await copy.StatusAsync())!.Warnings, warning => warning.Contains("crux node new-identity", StringComparison.Ordinal));
-        Assert.Contains((await first.StatusAsync())!.Warnings, warning => warning.Contains(copy.Host.Address.ToString(), StringComparison.Ordinal));
+        Assert.Contains((await copy.InsistAsync(it => it.StatusAsync(), stopping)).Warnings, warning => warning.Contains("crux node new-identity", StringComparison.Ordinal));
+        Assert.Contains((await first.InsistAsync(it => it.StatusAsync(), stopping)).Warnings, warning => warning.Contains(copy.Host.Address.ToString(), StringComparison.Ordinal));
         var order = copy.Crux("flock", "seal", "--expect", "1", "--operator-key", flock.Lab.Directory.In("lab.operator"));
         Assert.True(await order.WaitForExitAsync(LabFlock.Patience, stopping) == 5 && order.Story.Contains("give the command on a member", StringComparison.Ordinal), order.Story);
 

@@ -40,9 +40,10 @@ public sealed class DoctorTests
         await SaysAsync(asker, "10.77.0.99", "no-machine", stopping);
         // Who is behind a firewall of its own says so unasked.
         var walled = flock.Nodes[5];
-        Assert.Contains("own firewall stops datagrams", walled.Process.Out + walled.Process.Error, StringComparison.Ordinal);
-        Assert.Contains((await walled.StatusAsync())!.Warnings, warning => warning.Contains("own firewall", StringComparison.Ordinal));
-        Assert.Equal(["alone", "own-firewall"], (await walled.ExamineAsync(""))!.Findings.Take(2).Select(finding => finding.Code));
+        await Eventually.HoldsAsync(LabFlock.Patience, () =>
+            (walled.Process.Out + walled.Process.Error).Contains("own firewall stops datagrams", StringComparison.Ordinal) ? null : walled.Process.Story, stopping);
+        Assert.Contains((await walled.InsistAsync(it => it.StatusAsync(), stopping)).Warnings, warning => warning.Contains("own firewall", StringComparison.Ordinal));
+        Assert.Equal(["alone", "own-firewall"], (await walled.InsistAsync(it => it.ExamineAsync(""), stopping)).Findings.Take(2).Select(finding => finding.Code));
         otherSecret.Dispose();
     }
 
@@ -66,7 +67,7 @@ public sealed class DoctorTests
             await left.StatusAsync() is { } status && Convert.ToHexStringLower(status.SealedAs.Span) == first ? null : left.Process.Story, stopping);
         await SaysAsync(left, right.Host.Address.ToString(), "foreign-flock", stopping);
         await SaysAsync(right, left.Host.Address.ToString(), "foreign-flock", stopping);
-        Assert.Single((await left.MembersAsync())!.Members);
+        Assert.Single((await left.InsistAsync(it => it.MembersAsync(), stopping)).Members);
 
         // A third, which is not sealed, goes to whom it hears first and belongs there from then on.
         flock.Nodes[2].Start();

@@ -14,7 +14,7 @@ public sealed class HealthTests
     {
         var stopping = TestContext.Current.CancellationToken;
         await using var flock = await LabFlock.StartAsync(4, stopping);
-        var leader = await flock.LeaderAsync(flock.Nodes[0]);
+        var leader = await flock.LeaderAsync(flock.Nodes[0], stopping);
         var (lost, near) = (flock.Nodes.Last(node => node != leader), flock.Nodes.First(node => node != leader));
         using var watching = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         var told = new ConcurrentQueue<string>();

@@ -28,7 +28,7 @@ public sealed class LeaderLossTests
         var stopping = TestContext.Current.CancellationToken;
         var figure = await Figure.BeginAsync(stopping);
         await using var flock = await LabFlock.StartAsync(Hosts, stopping);
-        var leader = await flock.LeaderAsync(flock.Nodes[0]);
+        var leader = await flock.LeaderAsync(flock.Nodes[0], stopping);
         var survivors = flock.Nodes.Where(node => node != leader).ToList();
 
         // "alive2" lives on survivors only; "mixed2" on the leader and on one survivor, so that both have calls in flight when the leader goes.

@@ -76,7 +76,7 @@ public sealed class RefusalTests
             return null;
         }, stopping);
 
-        Assert.Single((await outside.MembersAsync())!.Members);
+        Assert.Single((await outside.InsistAsync(it => it.MembersAsync(), stopping)).Members);
         Assert.Contains(inside, node => node.Process.Out.Contains($"could not be read, the last one from {outside.Host.Address}", StringComparison.Ordinal));
         outside.Dispose();
     }

@@ -15,7 +15,7 @@ public sealed class RestartTests
         var stopping = TestContext.Current.CancellationToken;
         await using var flock = await LabFlock.StartAsync(3, stopping);
         // Not the leader's, whose loss is a story of its own.
-        var leader = await flock.LeaderAsync(flock.Nodes[0]);
+        var leader = await flock.LeaderAsync(flock.Nodes[0], stopping);
         var beneath = flock.Nodes.Skip(1).First(node => node != leader);
         var server = new LoadServer(beneath, "galumph2_3");
         await LabFlock.WhenListedAsync(flock.Nodes, [server], LabFlock.Patience, stopping);

@@ -34,7 +34,7 @@ public sealed class ServiceLifeTests
         await using var flock = await LabFlock.StartAsync(2, stopping);
         var server = new LoadServer(flock.Nodes[1], "galumph2_3");
         await LabFlock.WhenListedAsync(flock.Nodes, [server], LabFlock.Patience, stopping);
-        var before = (await flock.Nodes[0].ServicesAsync())!.Entries.Single().Address;
+        var before = (await flock.Nodes[0].InsistAsync(it => it.ServicesAsync(), stopping)).Entries.Single().Address;
         var caller = new LoadCaller(flock.Nodes[0], "galumph2");
         await caller.CallsAsync(SomeCalls, stopping);
 

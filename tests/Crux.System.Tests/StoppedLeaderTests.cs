@@ -12,15 +12,15 @@ public sealed class StoppedLeaderTests
         var stopping = TestContext.Current.CancellationToken;
         await using var flock = await LabFlock.StartAsync(3, stopping);
         await Eventually.HoldsAsync(LabFlock.Patience, async () => (await flock.Nodes[0].StatusAsync())?.LeaderFenced == true ? null : "Nobody is elected.", stopping);
-        var leader = await flock.LeaderAsync(flock.Nodes[0]);
-        var before = (await leader.StatusAsync())!.Token;
+        var leader = await flock.LeaderAsync(flock.Nodes[0], stopping);
+        var before = (await leader.InsistAsync(it => it.StatusAsync(), stopping)).Token;
         var survivors = flock.Nodes.Where(node => node != leader).ToList();
 
         leader.Process.Signal(LabSignal.Stop);
         var stopped = Stopwatch.GetTimestamp();
         await flock.WhenWholeAsync(survivors, LabFlock.Patience, stopping);
         await Eventually.HoldsAsync(LabFlock.Patience, async () => (await survivors[0].StatusAsync())?.LeaderFenced == true ? null : "Nobody is elected.", stopping);
-        var successor = (await survivors[0].StatusAsync())!;
+        var successor = await survivors[0].InsistAsync(it => it.StatusAsync(), stopping);
         Figure.Note($"leader stopped to its successor elected: {Stopwatch.GetElapsedTime(stopped).TotalSeconds:F1} s");
         leader.Process.Signal(LabSignal.Continue);
 
@@ -28,7 +28,7 @@ public sealed class StoppedLeaderTests
         await Eventually.HoldsAsync(LabFlock.Patience, async () =>
         {
             foreach (var node in survivors)
-                seen.Add((await node.StatusAsync())!.LeaderName);
+                seen.Add((await node.InsistAsync(it => it.StatusAsync(), stopping)).LeaderName);
             // What it answers at all, it answers after it looked at its lease: it never calls itself elected in its former term again.
             if (await leader.StatusAsync() is not { } woken)
                 return "It does not answer yet.";

@@ -30,7 +30,7 @@ public sealed class TrustTests
         // An operator with a key of its own, who has never been at that node.
         await DoesAsync(near, "operator", "key", "night", "--out", flock.Lab.Directory.FullName);
         await DoesAsync(near, "operator", "add", "night", "--role", "trust", "--key", $"{night}.pub", "--operator-key", root);
-        var id = Convert.ToHexStringLower((await near.StatusAsync())!.Node.NodeId.Span);
+        var id = Convert.ToHexStringLower((await near.InsistAsync(it => it.StatusAsync(), stopping)).Node.NodeId.Span);
         string[] distant = ["--host", $"{near.Host.Address}", "--operator-key", night];
         var unknown = await CruxAsync(flock.Nodes[0], ["status", .. distant]);
         Assert.Contains($"--node-id {id}", unknown.Error.ReplaceLineEndings(" "), StringComparison.Ordinal);

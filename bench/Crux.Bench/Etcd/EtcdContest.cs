@@ -60,7 +60,7 @@ internal static class EtcdContest
     {
         await using var flock = await LabFlock.StartAsync(Hosts, cancellationToken);
         // The leader is lost in another bench: here it is the machine that only serves.
-        var leader = await flock.LeaderAsync(flock.Nodes[0]);
+        var leader = await flock.LeaderAsync(flock.Nodes[0], cancellationToken);
         List<FulcrumHost> nodes = [leader, .. flock.Nodes.Where(node => node != leader)];
         return await MeasureAsync([.. nodes.Select(node => node.Host)], host => ["crux", nodes.Single(node => node.Host == host).Socket], cancellationToken);
     }

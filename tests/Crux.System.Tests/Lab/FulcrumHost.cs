@@ -67,6 +67,15 @@ internal sealed class FulcrumHost : IDisposable
     /// <summary>What its doctor finds, at an address or else of the node itself; null where it doesn't answer. Probes take seconds.</summary>
     public Task<ExamineReply?> ExamineAsync(string address) => AskAsync(o => o.ExamineAsync(new ExamineRequest { Address = address }, deadline: DateTime.UtcNow + (5 * AnswerLimit)));
 
+    /// <summary>Asks until it answers, where a test is about what it says and not how soon: on a busy machine a daemon's first answer alone takes seconds.</summary>
+    /// <exception cref="TimeoutException">No answer within <see cref="LabFlock.Patience"/>; the message carries its log.</exception>
+    public async Task<T> InsistAsync<T>(Func<FulcrumHost, Task<T?>> ask, CancellationToken cancellationToken) where T : class
+    {
+        T? answer = null;
+        await Eventually.HoldsAsync(LabFlock.Patience, async () => (answer = await ask(this)) is null ? $"{Name} doesn't answer.\n{Process.Story}" : null, cancellationToken);
+        return answer!;
+    }
+
     /// <summary>A line of one's own to its Unix socket.</summary>
     public GrpcChannel Connect() => GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
     {

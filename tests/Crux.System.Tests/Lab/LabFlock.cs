@@ -38,6 +38,8 @@ internal sealed class LabFlock : IAsyncDisposable
         {
             foreach (var node in flock.Nodes)
                 node.Start();
+            // Side by side and with a patience of its own: loading the runtimes, and their first answers one by one, would use up the flock's.
+            await Task.WhenAll(flock.Nodes.Select(node => node.InsistAsync(it => it.StatusAsync(), cancellationToken)));
             await flock.WhenWholeAsync(flock.Nodes, Patience, cancellationToken);
             return flock;
         }
@@ -71,9 +73,9 @@ internal sealed class LabFlock : IAsyncDisposable
     }
 
     /// <summary>The node that <paramref name="witness"/> holds for the leader.</summary>
-    public async Task<FulcrumHost> LeaderAsync(FulcrumHost witness)
+    public async Task<FulcrumHost> LeaderAsync(FulcrumHost witness, CancellationToken cancellationToken)
     {
-        var status = await witness.StatusAsync() ?? throw new InvalidOperationException($"{witness.Name} doesn't answer.\n{witness.Process.Story}");
+        var status = await witness.InsistAsync(it => it.StatusAsync(), cancellationToken);
         return Nodes.Single(node => node.Name == status.LeaderName);
     }
 
