@@ -330,7 +330,7 @@ public sealed class KeyTests
         await using var node = await StaticNode.StartAsync(it =>
         {
             it.Keys.Now = it.Keys.Now with { ShutOut = [new(StaticNode.Id(2), 1795, true)] };
-            it.Desk.Standing = it.Desk.Standing with { Unread = [new(StaticNode.At(2), 12, RejectReason.Malformed, new Instant(0)), new(StaticNode.At(7), 3, RejectReason.Malformed, new Instant(0))] };
+            it.Desk.Standing = it.Desk.Standing with { Unread = [new(StaticNode.At(2), 12, RejectReason.Malformed, new Instant(0)), new(StaticNode.At(7), 1, RejectReason.Malformed, new Instant(0))] };
         });
         using var watch = await LiveRun.StartAsync(node, "watch");
         node.View.Change(view => view with { Members = [.. view.Members.Where(member => member.Id != StaticNode.Id(2))] });
@@ -338,7 +338,7 @@ public sealed class KeyTests
 
         var status = (await node.RunAsync("status")).Out;
         Assert.Contains("12 datagrams from 10.0.0.2:23123: Revoked,", status, StringComparison.Ordinal);
-        Assert.Contains("3 datagrams from 10.0.0.7:23123: Malformed (garbled, or a late or refused handshake),", status, StringComparison.Ordinal);
+        Assert.Contains("1 datagram from 10.0.0.7:23123: Malformed (garbled, or a late or refused handshake),", status, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -60,11 +60,11 @@ internal static class StatusCommand
         Line("start-up", status.Booted ? "done" : "not done", status.Booted ? Tone.Good : Tone.Warn);
         if (status.Traffic is { } traffic)
         {
-            Line("sent", $"{Words.Number(traffic.DatagramsSent)} datagrams, {Words.Bytes(traffic.BytesSent)}");
-            Line("received", $"{Words.Number(traffic.DatagramsReceived)} datagrams, {Words.Bytes(traffic.BytesReceived)}; {Words.Number(traffic.DatagramsRejected)} rejected, {Words.Number(traffic.DatagramsDropped)} dropped");
+            Line("sent", $"{Words.Datagrams(traffic.DatagramsSent)}, {Words.Bytes(traffic.BytesSent)}");
+            Line("received", $"{Words.Datagrams(traffic.DatagramsReceived)}, {Words.Bytes(traffic.BytesReceived)}; {Words.Number(traffic.DatagramsRejected)} rejected, {Words.Number(traffic.DatagramsDropped)} dropped");
         }
         foreach (var source in status.Unread.Take(MaxUnread))
-            Line("unread", $"{Words.Number(source.Count)} datagrams from {source.Address}: {UnreadReasons.Explain(source.Why)}, the last {SpanText.Brief(source.Ago.ToTimeSpan())} ago", Tone.Warn);
+            Line("unread", $"{Words.Datagrams(source.Count)} from {source.Address}: {UnreadReasons.Explain(source.Why)}, the last {SpanText.Brief(source.Ago.ToTimeSpan())} ago", Tone.Warn);
         if (status.Unread.Count > MaxUnread)
             Line("", $"and {status.Unread.Count - MaxUnread} more addresses; --json lists them");
         Line("id", Words.Hex(node.NodeId));

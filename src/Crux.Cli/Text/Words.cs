@@ -82,6 +82,8 @@ internal static class Words
 
     public static string Number(ulong number) => number.ToString("N0", CultureInfo.InvariantCulture);
 
+    public static string Datagrams(ulong count) => count == 1 ? "1 datagram" : $"{Number(count)} datagrams";
+
     /// <summary>An address without its port, as <c>--host</c> takes it.</summary>
     public static string HostOf(string address) => NetAddress.TryParse(address, out var read) ? read.ToIPAddress().ToString() : address;
 
