@@ -11,12 +11,16 @@ internal sealed class Connectivity
 
     private readonly List<(BitArray From, BitArray To)> _cuts = [];
     private long _version;
+    private long _boots;
 
     /// <summary>Whether anything is cut.</summary>
     public bool IsCut => _cuts.Count > 0;
 
     /// <summary>Grows with everything that may change which parts the world falls into.</summary>
-    public long Version => Volatile.Read(ref _version);
+    public long Version => VersionButForBoots + Volatile.Read(ref _boots);
+
+    /// <summary>The same, but not when a node starts.</summary>
+    public long VersionButForBoots => Volatile.Read(ref _version);
 
     public void Cut(IEnumerable<int> from, IEnumerable<int> to)
     {
@@ -40,7 +44,10 @@ internal sealed class Connectivity
         Touch();
     }
 
-    /// <summary>A node came, went, or became another's business. For any thread.</summary>
+    /// <summary>A node has started. For any thread.</summary>
+    public void NoteBoot() => Interlocked.Increment(ref _boots);
+
+    /// <summary>A node woke, went, or became another's business. For any thread.</summary>
     public void Touch() => Interlocked.Increment(ref _version);
 
     public bool Carries(int from, int to)

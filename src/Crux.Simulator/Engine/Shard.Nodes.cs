@@ -27,7 +27,7 @@ internal sealed partial class Shard
             node.DisturbedAt = Now;
         node.Start(Now, _world.Options, _world.Rules, _world.Ciphers, _world.Boots);
         _world.Digests[node.Index] = node.Machine!.Digest;
-        _world.Links.Touch();
+        _world.Links.NoteBoot();
     }
 
     /// <summary>Has a node's machine do something, and carries out what it wants done.</summary>

@@ -21,7 +21,7 @@ internal sealed class LeaseWatch(FlockSimulation world, TimeSpan patience)
         if (world.Now < _due)
             return;
         _due = world.Now + Period;
-        if (world.Rest.Parts().Select(Unfollowed).FirstOrDefault(it => it is not null) is not { } what)
+        if (world.Rest.Parts().Select(part => Unfollowed(part.ConvertAll(node => world.Nodes[node]))).FirstOrDefault(it => it is not null) is not { } what)
             _wellAt = world.Now;
         else if (world.Now - _wellAt >= patience && world.Now - disturbedAt >= patience)
         {

@@ -78,7 +78,7 @@ internal sealed class Chronicle(FlockSimulation world)
         var (running, full, identical, agreed, fenced) = (0, 0, true, true, true);
         CountViews();
         var parts = world.Rest.Parts();
-        IsSplit = world.Links.IsCut || (parts.Count > 1 && parts.DistinctBy(part => part[0].Flock).Count() < parts.Count);
+        IsSplit = world.Links.IsCut || (parts.Count > 1 && parts.DistinctBy(part => world.Nodes[part[0]].Flock).Count() < parts.Count);
         foreach (var part in parts)
         {
             var standing = world.Rest.StandingOf(part);
@@ -88,7 +88,7 @@ internal sealed class Chronicle(FlockSimulation world)
             agreed &= standing.Leader is not null;
             fenced &= standing.IsFenced;
             if (standing.Leader is { } leader && !IsSplit)
-                Follow(part[0].Flock, leader);
+                Follow(world.Nodes[part[0]].Flock, leader);
         }
         FullSince = identical && running > 0 ? FullSince ?? world.Now : null;
         LeaderSince = agreed && running > 0 ? LeaderSince ?? world.Now : null;

@@ -24,7 +24,7 @@ internal sealed class KeyWatch(FlockSimulation world)
     {
         var report = world.Report;
         // Of those who hear each other, whoever is reached by the fewest tells how many others are missing.
-        var unreached = world.Rest.Parts().Sum(part => part.Max(node => Math.Max(0, part.Count - world.Digests[node.Index].Reachable)));
+        var unreached = world.Rest.Parts().Sum(part => part.Max(node => Math.Max(0, part.Count - world.Digests[node].Reachable)));
         return new KeyFigures(
             Rotations, ordered, Generation, world.Membership.Lost + unreached, report.Sent, world.NoncesRepeated, report.Replays, report.ReplaysAccepted);
     }
