@@ -26,6 +26,21 @@ public static unsafe class Prefetch
             From(Unsafe.As<object, nint>(ref target), lines);
     }
 
+    /// <summary>The lines in which the first so many bytes of an object lie, 192 at most.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void Bytes(object? target, int bytes)
+    {
+        if (target is null)
+            return;
+        var address = Unsafe.As<object, nint>(ref target);
+        From(address, 1);
+        if (bytes > LineBytes)
+            From(address + LineBytes, 1);
+        if (bytes > 2 * LineBytes)
+            From(address + (2 * LineBytes), 1);
+        From(address + bytes - 1, 1);
+    }
+
     /// <summary>The line in which something begins.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void At<T>(ref readonly T target) => From((nint)Unsafe.AsPointer(in target), 1);
@@ -35,8 +50,12 @@ public static unsafe class Prefetch
     public static void Element<T>(T[] array, int index)
     {
         Lines(array, 1);
-        From(Unsafe.As<T[], nint>(ref array) + ArrayHeadBytes + ((nint)index * Unsafe.SizeOf<T>()), 1);
+        Place(array, index);
     }
+
+    /// <summary>One element and no more.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void Place<T>(T[] array, int index) => From(Unsafe.As<T[], nint>(ref array) + ArrayHeadBytes + ((nint)index * Unsafe.SizeOf<T>()), 1);
 
     /// <summary>The first so many elements of an array.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

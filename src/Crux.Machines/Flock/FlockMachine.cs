@@ -55,7 +55,7 @@ public sealed partial class FlockMachine : IDisposable
     private readonly OrderBook _orders;
     private readonly OrderExchange _orderExchange;
     private readonly AttributeExchange _attributes;
-    private readonly UnreadDatagrams _unread = new();
+    private readonly UnreadDatagrams _unread;
     private readonly Births _births;
     private readonly Beacons _beacons;
     private readonly ForeignFlocks _foreigners;
@@ -133,14 +133,16 @@ public sealed partial class FlockMachine : IDisposable
             _state, observers, _election.Fenced, _keys,
             ofEveryCall:
             [
-                new(_state, 13), new(_state.Gate, 14), new(_state.Gate.Cookies, 12), new(_state.BlobsWanted, 3), new(mail, 3), new(_rumors, 9), new(_census, 5), new(detection, 3),
-                new(_detector, 5), new(_settlement, 3), new(exchange, 5), new(_clones, 2), new(_reception, 5), new(_state.Random, 1), new(_state.Me, 3),
+                new(_state, 9), new(_state.BlobsWanted, 3), new(_state.Random, 14), new(_state.Gate.Rations, 3), new(_state.Gate.Cookies, 11), new(mail, 3), new(_rumors, 10),
+                new(_census, 6), new(detection, 3), new(_detector, 5), new(_settlement, 3), new(exchange, 5), new(_clones, 2), new(_reception, 4), new(_state.Me, 3),
             ],
             ofEveryStep:
             [
                 new(observers, 10), new(_leadership, 18), new(_keys, 20), new(_state.Admission, 4), new(alarms, 4), new(_roll, 3), new(detection, 32), new(callbacks, 4), new(pendingSeal, 5),
                 new(_election.Roll, 12), new(_refounding, 2), new(_births, 3), new(_foreigners, 3), new(_herald, 2), new(_scanner, 9), new(_snapshots, 2), new(_probation, 3),
             ]);
+        // Large and seldom used: not between the others.
+        _unread = new UnreadDatagrams();
         _ranAt = now;
         NextDeadline = now;
     }

@@ -17,7 +17,7 @@ public sealed class Footprint
     /// <summary>A longer datagram is mostly about many blocks, and brings members.</summary>
     private const int ShortBytes = 160;
 
-    private const int ObserverLines = 27;
+    private const int ObserverLines = 6;
 
     private readonly FlockState _state;
     private readonly Observers _observers;
@@ -63,7 +63,7 @@ public sealed class Footprint
         Prefetch.Lines(_state.Gate.Senders.Find(SaltOf(datagram)), 3);
         _state.View.Blocks.Fetch(BlockId.Of(from));
         if (datagram.Length > ShortBytes)
-            _observers.FetchNewcomers();
+            _observers.FetchForArrivals();
     }
 
     /// <summary>The parts that a step asks whether anything is due. Only the machine knows when it takes one.</summary>

@@ -1,4 +1,5 @@
-using System.Collections;
+using System.Numerics;
+using System.Runtime.Intrinsics;
 using Crux.Machines.Flock.Membership;
 using Crux.Simulator.Network;
 
@@ -12,7 +13,7 @@ internal sealed class Residents(AddressPlaces places)
     private readonly Dictionary<NetAddress, List<SimulatedNode>> _all = [];
 
     // For each flock a bit by place in the range: so little stays in the processor's cache.
-    private readonly List<BitArray> _places = [];
+    private readonly List<ulong[]> _places = [];
 
     public void Add(SimulatedNode node)
     {
@@ -23,23 +24,41 @@ internal sealed class Residents(AddressPlaces places)
         if (!places.TryFind(node.Address, out var place))
             return;
         while (_places.Count <= node.Flock)
-            _places.Add(new BitArray((int)places.Count));
-        _places[node.Flock][(int)place] = true;
+            _places.Add(new ulong[(places.Count + 63) / 64]);
+        _places[node.Flock][place / 64] |= 1UL << (int)(place % 64);
     }
 
     public List<SimulatedNode> At(NetAddress address) => _all.GetValueOrDefault(address) ?? None;
 
     /// <summary>Whether a node of this flock is, or was, at an address.</summary>
     public bool Holds(NetAddress address, int flock) =>
-        places.TryFind(address, out var place) ? flock < _places.Count && _places[flock][(int)place] : Held(address, flock);
+        places.TryFind(address, out var place) ? flock < _places.Count && (_places[flock][place / 64] >> (int)(place % 64) & 1) != 0 : Held(address, flock);
 
     /// <summary>Whether that is so at the addresses of all these.</summary>
     public bool HoldsAll(in Arrivals arrivals, int flock)
     {
-        foreach (var address in arrivals.Addresses)
+        var ours = flock < _places.Count ? _places[flock] : [];
+        foreach (ref readonly var block in arrivals.Blocks)
         {
-            if (!Holds(address, flock))
+            var bitmap = block.Bitmap;
+            var isMapped = places.TryFind(block.First, out var place) && place % 64 == 0 && (place / 64) + bitmap.Length <= ours.Length;
+            if (isMapped && Vector256.AndNot(Vector256.Create(bitmap), Vector256.Create(ours, (int)(place / 64))) == Vector256<ulong>.Zero)
+                continue;
+            if (!HoldsEach(block, flock))
                 return false;
+        }
+        return true;
+    }
+
+    private bool HoldsEach(in BlockArrivals block, int flock)
+    {
+        for (var word = 0; word < block.Bitmap.Length; word++)
+        {
+            for (var bits = block.Bitmap[word]; bits != 0; bits &= bits - 1)
+            {
+                if (!Holds(block.First with { Low = block.First.Low + (ulong)((64 * word) + BitOperations.TrailingZeroCount(bits)) }, flock))
+                    return false;
+            }
         }
         return true;
     }

@@ -110,10 +110,11 @@ public sealed class FormingStories
             for (var slot = 0; slot < Math.Min(members, BlockId.Slots); slot++)
             {
                 slots.Add(slot);
-                arrivals.Add(block.Id.Slot((byte)slot), Mix.Two(_blocks, (ulong)slot));
+                arrivals.Room[slot] = Mix.Two(_blocks, (ulong)slot);
             }
-            State.View.Enter(block, slots, arrivals.From(0));
-            State.View.Announce(arrivals.From(0));
+            State.View.Enter(block, slots, arrivals.Room[..slots.Count]);
+            arrivals.Add(block.Id, slots);
+            State.View.Announce(arrivals.All);
         }
     }
 

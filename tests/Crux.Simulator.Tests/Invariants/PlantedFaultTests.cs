@@ -108,6 +108,16 @@ public sealed class PlantedFaultTests
     }
 
     [Fact]
+    public void It_is_found_in_every_view_also_where_it_came_in_by_gossip_among_others()
+    {
+        const int nodes = 40;
+        using var story = Scenario.Of(new SimulationOptions { Seed = 1, KeepsGoing = true }, nodes);
+        story.World.Nodes[3].Flock = 99;
+        story.PowerOn(Span(0.5)).Run(Span(5));
+        Assert.Equal(nodes - 1, story.World.Breaches.Count(breach => breach.What.Contains("took in node3 ", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public void A_member_that_never_existed_is_found()
     {
         using var story = Scenario.Of(new SimulationOptions { Seed = 1, KeepsGoing = true }, 4);

@@ -20,6 +20,9 @@ internal static class RecordCodec
     /// <summary>An IPv6 address between its /64 and its low byte.</summary>
     public const int LowBytes = 7;
 
+    /// <summary>A first life that is reachable, as it is written.</summary>
+    public const byte FirstLifeByte = (byte)((MemberRecord.FirstLife << StatusBits) | (byte)RecordStatus.Alive);
+
     private const int StatusBits = 2;
 
     /// <summary>Bytes of a block's id.</summary>

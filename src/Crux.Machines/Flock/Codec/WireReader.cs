@@ -16,6 +16,9 @@ internal ref struct WireReader(ReadOnlySpan<byte> source)
 
     public readonly bool AtEnd => _rest.IsEmpty;
 
+    /// <summary>What is left, which stays.</summary>
+    public readonly ReadOnlySpan<byte> Rest => _rest;
+
     /// <summary>What was read makes no sense.</summary>
     public void Fail() => Failed = true;
 

@@ -59,8 +59,14 @@ internal sealed class Observers
     /// <summary>Time between two beats that reach one observer.</summary>
     public TimeSpan BeatInterval => _state.Options.BeatPeriod * (IsSmall ? Math.Clamp(_state.View.ReachableCount - 1, 1, BeatObservers) / (double)BeatObservers : 1);
 
-    /// <summary>Has the processor fetch where members that come are noted.</summary>
-    public void FetchNewcomers() => _newcomers.Fetch();
+    /// <summary>Has the processor fetch where members that come are noted, and whom they are compared with.</summary>
+    public void FetchForArrivals()
+    {
+        _newcomers.Fetch();
+        Prefetch.Lines(_before, 3);
+        Prefetch.Lines(_after, 4);
+        Prefetch.Lines(_state.View.Greeter, 1);
+    }
 
     /// <summary>Works the lists out again if they have changed.</summary>
     public void Refresh()

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Membership;
 
@@ -21,6 +23,9 @@ internal struct RecordSection
     // Up to here the slots are listed, and counted in the first byte.
     private const int MaxCounted = CountMask - 1;
 
+    // Its first byte, a slot, a first life and a salt.
+    private const int OneBytes = 3 + sizeof(ulong);
+
     private SlotSet _slots;
     private BlockId _block;
     private bool _isMixed;
@@ -30,10 +35,12 @@ internal struct RecordSection
     private int _livesLeft;
     private int _saltsLeft;
 
-    public readonly BlockId Block => _block;
+    [UnscopedRef]
+    public readonly ref readonly BlockId Block => ref _block;
 
     /// <summary>Of which slots.</summary>
-    public readonly SlotSet Slots => _slots;
+    [UnscopedRef]
+    public readonly ref readonly SlotSet Slots => ref _slots;
 
     /// <summary>How often its records are to be passed on.</summary>
     public int Hops { get; private set; }
@@ -52,6 +59,21 @@ internal struct RecordSection
             RecordCodec.ReadLife(ref reader);
         _saltsLeft = reader.Left;
         reader.Take(count * sizeof(ulong));
+    }
+
+    /// <summary>The same for less, where it is of one member in its first life, as two in three are while a flock forms.</summary>
+    /// <returns>False where it is another; then nothing has changed.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public bool TryReadOne(BlockId block, ref WireReader reader)
+    {
+        var rest = reader.Rest;
+        if (rest.Length < OneBytes || (rest[0] & (Mixed | CountMask)) != 1 || rest[2] != RecordCodec.FirstLifeByte)
+            return false;
+        (_block, Hops, _isMixed, _areFresh) = (block, rest[0] >> HopsShift, false, true);
+        _slots = SlotSet.Of(rest[1]);
+        (_livesLeft, _saltsLeft) = (rest.Length - 2, rest.Length - 3);
+        reader.Take(OneBytes);
+        return true;
     }
 
     /// <summary>Writes records of a block, as many as fit; what was written leaves <paramref name="slots"/>.</summary>
@@ -91,28 +113,39 @@ internal struct RecordSection
     /// <summary>Tells a section that brings nothing but arrivals and what is held already from any other.</summary>
     /// <param name="message">What it was read from.</param>
     /// <param name="block">What is held; null where nothing is.</param>
-    /// <param name="arrivals">Gets those of whom nothing is held; where it is another section, perhaps some of them.</param>
+    /// <param name="room">Gets the salts of those of whom nothing is held, in the order of their slots.</param>
+    /// <returns>How many those are; -1 where it is another section.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public readonly bool TrySift(ReadOnlySpan<byte> message, ViewBlock? block, ArrivalList arrivals)
+    public readonly int Sift(ReadOnlySpan<byte> message, ViewBlock? block, Span<ulong> room)
     {
+        if (!_areFresh)
+            return -1;
+        var salts = MemoryMarshal.Cast<byte, ulong>(message[^_saltsLeft..]);
         var held = block is null ? default : _slots.And(block.Held);
-        if (!_areFresh || (!held.IsEmpty && !block!.AreFresh(held)))
-            return false;
-        var at = message.Length - _saltsLeft;
+        var (read, count) = (0, 0);
+        if (held.IsEmpty)
+        {
+            foreach (var salt in salts[.._slots.Count])
+                room[count++] = FromBigEndian(salt);
+            return count;
+        }
+        if (!block!.AreFresh(held))
+            return -1;
         foreach (var slot in _slots.Ascending)
         {
-            var salt = BinaryPrimitives.ReadUInt64BigEndian(message[at..]);
-            at += sizeof(ulong);
-            if (block is null || !block.Held.Has(slot))
-                arrivals.Add(_block.Slot((byte)slot), salt);
+            var salt = FromBigEndian(salts[read++]);
+            if (!block.Held.Has(slot))
+                room[count++] = salt;
             else if (block.SaltAt(slot) != salt)
-                return false;
+                return -1;
         }
-        return true;
+        return count;
     }
 
     /// <summary>Its records one by one, from the message that it was read from.</summary>
     public readonly Records RecordsIn(ReadOnlySpan<byte> message) => new(_slots, _isMixed, message[^_livesLeft..], message[^_saltsLeft..]);
+
+    private static ulong FromBigEndian(ulong word) => BitConverter.IsLittleEndian ? BinaryPrimitives.ReverseEndianness(word) : word;
 
     // So many surely fit: a few in a list, many as a bitmap.
     private static int RoomFor(int room, bool isMixed)

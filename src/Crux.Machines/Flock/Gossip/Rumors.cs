@@ -38,6 +38,9 @@ internal sealed class Rumors(FlockState state, Mail mail)
     private readonly List<BlockNews> _news = [];
     private int _count;
 
+    // Filed in _news with the next round: a datagram brings members of dozens of blocks, and each block's news lie somewhere else in memory.
+    private readonly List<(ViewBlock Block, byte Slot, byte Hops)> _arrivals = [];
+
     // Of the block whose turn it is, in this round.
     private SlotSet _told;
     private readonly List<MemberRecord> _targets = [];
@@ -45,7 +48,7 @@ internal sealed class Rumors(FlockState state, Mail mail)
     private Instant _lastRound;
 
     /// <summary>When the next round is due.</summary>
-    public Instant Due => _count == 0 && _claims.Count == 0 ? Instant.Never : _lastRound + state.Pace.AtLeastTwoTurns(Period);
+    public Instant Due => _count == 0 && _arrivals.Count == 0 && _claims.Count == 0 ? Instant.Never : _lastRound + state.Pace.AtLeastTwoTurns(Period);
 
     /// <summary>When a record of a live member last came in that is to be passed on: somebody has just joined.</summary>
     public Instant FreshAt { get; private set; } = state.Now - TimeSpan.FromMinutes(1);
@@ -76,33 +79,17 @@ internal sealed class Rumors(FlockState state, Mail mail)
             Tell(block, SlotSet.Of(BlockId.SlotOf(address)), hops, early: state.View.LiveCount <= MediumFlock ? 1 : 0);
     }
 
-    /// <summary>The same for some of a block, of which the first <paramref name="early"/> are news of a flock of <see cref="MediumFlock"/> at most.</summary>
-    public void Tell(ViewBlock block, SlotSet slots, int hops, int early)
+    /// <summary>The same for members that have just entered a block, of which the first <paramref name="early"/> are news of a flock of <see cref="MediumFlock"/> at most.</summary>
+    public void TellArrivals(ViewBlock block, in SlotSet slots, int hops, int early)
     {
-        if (hops <= 0)
-            return;
-        if (!slots.And(block.Live).IsEmpty)
-            FreshAt = state.Now;
-        var added = block.News is { } before ? slots.Without(before.Slots) : slots;
-        if (added.Count > MaxRecords - _count)
-            slots = slots.Without(added.Without(added.First(MaxRecords - _count)));
-        if (slots.IsEmpty)
-            return;
-        _count = Math.Min(_count + added.Count, MaxRecords);
-        var news = block.News ?? NewsOf(block);
-        news.Tell(slots, hops, rounds: 1);
-        if (early > 0)
-            news.Tell(slots.First(early), hops, Rounds);
-    }
-
-    /// <summary>Has the processor fetch where news of these sections would be noted.</summary>
-    public void Fetch(ReadOnlySpan<RecordSection> sections)
-    {
-        foreach (ref readonly var section in sections)
+        if (early > 0 || _count + _arrivals.Count + slots.Count > MaxRecords)
         {
-            if (section.Hops > 0)
-                Prefetch.Lines(state.View.FindBlock(section.Block)?.News, NewsLines);
+            Tell(block, slots, hops, early);
+            return;
         }
+        FreshAt = state.Now;
+        foreach (var slot in slots.Ascending)
+            _arrivals.Add((block, (byte)slot, (byte)hops));
     }
 
     public void Tell(LeaderClaim claim)
@@ -121,7 +108,8 @@ internal sealed class Rumors(FlockState state, Mail mail)
         foreach (var news in _news)
             Prefetch.Lines(news, NewsLines);
         foreach (var news in _news)
-            Prefetch.Lines(news.Block, BlockIndex.RecordLines);
+            Prefetch.Bytes(news.Block, ViewBlock.RecordBytes);
+        FileArrivals();
         ChooseTargets();
         _news.Sort(static (one, other) => one.Block!.Id.CompareTo(other.Block!.Id));
         var (next, hops) = (0, GossipCodec.Everywhere);
@@ -139,6 +127,43 @@ internal sealed class Rumors(FlockState state, Mail mail)
         }
         AgeClaims();
         Forget();
+    }
+
+    private void Tell(ViewBlock block, in SlotSet slots, int hops, int early)
+    {
+        if (!slots.And(block.Live).IsEmpty)
+            FreshAt = state.Now;
+        // Which of two is filed first matters where room is short, and where they are told in more rounds than one.
+        if (early > 0 || _count + _arrivals.Count + slots.Count > MaxRecords)
+            FileArrivals();
+        File(block, slots, hops, early);
+    }
+
+    private void FileArrivals()
+    {
+        foreach (var (block, _, _) in _arrivals)
+            Prefetch.Bytes(block, ViewBlock.RecordBytes);
+        foreach (var (block, slot, hops) in _arrivals)
+        {
+            var slots = SlotSet.Of(slot);
+            block.FetchToWrite(slots);
+            File(block, slots, hops, early: 0);
+        }
+        _arrivals.Clear();
+    }
+
+    private void File(ViewBlock block, SlotSet slots, int hops, int early)
+    {
+        var added = block.News is { } before ? slots.Without(before.Slots) : slots;
+        if (added.Count > MaxRecords - _count)
+            slots = slots.Without(added.Without(added.First(MaxRecords - _count)));
+        if (slots.IsEmpty)
+            return;
+        _count = Math.Min(_count + added.Count, MaxRecords);
+        var news = block.News ?? NewsOf(block);
+        news.Tell(slots, hops, rounds: 1);
+        if (early > 0)
+            news.Tell(slots.First(early), hops, Rounds);
     }
 
     // What was sent grows older; the rest has its turn in the next round.

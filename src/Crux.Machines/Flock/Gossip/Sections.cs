@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Membership;
@@ -23,6 +24,8 @@ internal readonly ref struct Sections
     /// <param name="room">Holds them until it is used again.</param>
     /// <param name="blocks">The blocks that they are about are fetched meanwhile.</param>
     /// <param name="sections">What was read.</param>
+    /// <remarks>Compiled by itself, as <see cref="Census.Learn(in Sections, NetAddress, bool)"/> is.</remarks>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public static bool TryRead(WireReader message, List<RecordSection> room, BlockIndex? blocks, out Sections sections)
     {
         var bytes = message.Take(message.Left);
@@ -34,7 +37,9 @@ internal readonly ref struct Sections
                 room.Add(default);
             var block = cursor.Read(ref reader);
             blocks?.FetchRecords(block);
-            CollectionsMarshal.AsSpan(room)[count].Read(block, ref reader);
+            ref var section = ref CollectionsMarshal.AsSpan(room)[count];
+            if (!section.TryReadOne(block, ref reader))
+                section.Read(block, ref reader);
         }
         sections = new Sections(bytes, CollectionsMarshal.AsSpan(room)[..count]);
         return !message.Failed && !reader.Failed;

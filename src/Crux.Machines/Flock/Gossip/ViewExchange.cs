@@ -229,7 +229,7 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
             var (id, slots) = (cursor.Read(ref reader), BlockMap.ReadSlots(ref reader));
             if (reader.Failed || state.View.FindBlock(id) is not { } block)
                 continue;
-            Prefetch.Lines(block, BlockIndex.RecordLines);
+            Prefetch.Bytes(block, ViewBlock.RecordBytes);
             ToSend.Add((id, slots));
         }
         if (reader.Failed)
@@ -257,7 +257,7 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     private void Fetch(ViewPart part)
     {
         for (var place = 0; place < state.View.Blocks.Count; place++)
-            Prefetch.Lines(LiveIn(part, place), BlockIndex.RecordLines);
+            Prefetch.Bytes(LiveIn(part, place), ViewBlock.RecordBytes);
     }
 
     // The block at a place of the view, if it belongs to the part and somebody lives there.
@@ -311,6 +311,8 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
 
     private void SendRecords(MemberRecord peer)
     {
+        foreach (ref readonly var lacking in CollectionsMarshal.AsSpan(ToSend))
+            state.View.FindBlock(lacking.Block)?.FetchToWrite(lacking.Slots);
         for (int next = 0, sent = 0; next < ToSend.Count && sent < MaxAnswers && _answers.TryTake(state.Now); sent++)
         {
             var message = mail.Write(MessageKind.Gossip);

@@ -57,6 +57,9 @@ internal sealed class FrameGate : IDisposable
 
     public SaltIndex Senders => _senders.Index;
 
+    /// <summary>For the <see cref="Footprint"/>.</summary>
+    public DerivationRations Rations => _rations;
+
     public int SenderCount => _senders.Count;
 
     /// <summary>Boots whose window is forgotten, and of which it is known up to where they used the join key.</summary>

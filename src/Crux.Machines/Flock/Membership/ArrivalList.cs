@@ -5,22 +5,29 @@ internal sealed class ArrivalList
 {
     private const int Max = 2 * BlockId.Slots;
 
-    private readonly NetAddress[] _addresses = new NetAddress[Max];
+    private readonly BlockArrivals[] _blocks = new BlockArrivals[Max];
     private readonly ulong[] _salts = new ulong[Max];
+    private int _blockCount;
+    private int _count;
 
-    /// <summary>How many are in it; to lower it takes the last ones back.</summary>
-    public int Count { get; set; }
+    public bool IsEmpty => _count == 0;
 
     /// <summary>Whether another whole block might not fit.</summary>
-    public bool IsFull => Count > Max - BlockId.Slots;
+    public bool IsFull => _count > Max - BlockId.Slots;
 
-    public void Add(NetAddress address, ulong salt)
+    /// <summary>Where the salts of the next ones go.</summary>
+    public Span<ulong> Room => _salts.AsSpan(_count);
+
+    public Arrivals All => new(_blocks.AsSpan(0, _blockCount), _salts.AsSpan(0, _count));
+
+    /// <summary>Adds those at these slots, one at least, whose salts were written to <see cref="Room"/>.</summary>
+    public void Add(in BlockId block, in SlotSet slots)
     {
-        var count = Count++;
-        _addresses[count] = address;
-        _salts[count] = salt;
+        ref var added = ref _blocks[_blockCount++];
+        added.Block = block;
+        added.Slots = slots;
+        _count += slots.Count;
     }
 
-    /// <summary>Those that were added since it had so many.</summary>
-    public Arrivals From(int first) => new(_addresses.AsSpan(first, Count - first), _salts.AsSpan(first, Count - first));
+    public void Clear() => (_blockCount, _count) = (0, 0);
 }

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Runtime.CompilerServices;
 
 namespace Crux.Machines.Flock.Membership;
 
@@ -8,12 +9,12 @@ namespace Crux.Machines.Flock.Membership;
 /// </summary>
 internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
 {
-    /// <summary>Lines of memory in which a block's records lie.</summary>
-    public const int RecordLines = 5;
-
-    private const int BlockLines = 6;
     private const int MaxFetched = 128;
 
+    /// <summary>Blanks made at once; a view that has few blocks makes fewer.</summary>
+    private const int MaxBlanks = 28;
+
+    private readonly Stack<ViewBlock> _blanks = new();
     private ViewBlock[] _blocks = [];
     private (short Live, short Reachable, ushort Lot, byte Distance)[] _counts = [];
 
@@ -42,10 +43,19 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    public ViewBlock? Find(BlockId id) => TryPlace(id, out var place) ? _blocks[place] : _scattered?.GetValueOrDefault(id);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ViewBlock? Find(in BlockId id) => TryPlace(id, out var place) ? _blocks[place] : _scattered?.GetValueOrDefault(id);
 
     /// <summary>Where a block stands, or would.</summary>
-    public int PlaceOf(BlockId id) => TryPlace(id, out var place) ? place : Search(id);
+    public int PlaceOf(in BlockId id) => TryPlace(id, out var place) ? place : Search(id);
+
+    /// <summary>One that is yet to become a block. Many are made at once, and so lie together: a page that a call touches costs as much as several lines.</summary>
+    public ViewBlock TakeBlank()
+    {
+        for (var made = _blanks.Count > 0 ? 0 : Math.Clamp(2 * Count, 1, MaxBlanks); made > 0; made--)
+            _blanks.Push(new ViewBlock());
+        return _blanks.Pop();
+    }
 
     public void Add(ViewBlock block)
     {
@@ -81,6 +91,14 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
         (counts.Live, counts.Reachable) = ((short)block.LiveCount, (short)block.ReachableCount);
     }
 
+    /// <summary>The same where so many reachable ones were added.</summary>
+    public void CountArrivals(in BlockId id, int count)
+    {
+        ref var counts = ref _counts[PlaceOf(id)];
+        counts.Live += (short)count;
+        counts.Reachable += (short)count;
+    }
+
     /// <summary>How many reachable members stand before an address.</summary>
     public int RankOf(NetAddress address)
     {
@@ -98,7 +116,7 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
     }
 
     /// <summary>Has the processor fetch the block of that member.</summary>
-    public void FetchAt(int rank) => Prefetch.Lines(BlockAt(ref rank), RecordLines);
+    public void FetchAt(int rank) => Prefetch.Bytes(BlockAt(ref rank), ViewBlock.RecordBytes);
 
     /// <summary>Has the processor fetch where a block is looked up.</summary>
     public void FetchPlace(BlockId id)
@@ -117,10 +135,10 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
     }
 
     /// <summary>Has it fetch a block, if that is held.</summary>
-    public void Fetch(BlockId id) => Prefetch.Lines(Find(id), BlockLines);
+    public void Fetch(in BlockId id) => Prefetch.Bytes(Find(id), ViewBlock.SizeBytes);
 
     /// <summary>The same without acquaintances and blobs.</summary>
-    public void FetchRecords(BlockId id) => Prefetch.Lines(Find(id), RecordLines);
+    public void FetchRecords(in BlockId id) => Prefetch.Bytes(Find(id), ViewBlock.RecordBytes);
 
     // What is left of the rank counts within the block.
     private ViewBlock BlockAt(ref int rank)
@@ -157,12 +175,13 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
 
     private static (short, short, ushort, byte) CountsOf(ViewBlock block) => ((short)block.LiveCount, (short)block.ReachableCount, BlockId.LotOf(block.Key), 0);
 
-    private static bool AreNear(BlockId first, BlockId id) => id.Low - first.Low < BlockId.Slots && id.High == first.High && id.Port == first.Port;
+    private static bool AreNear(in BlockId first, in BlockId id) => id.Low - first.Low < BlockId.Slots && id.High == first.High && id.Port == first.Port;
 
-    private bool IsNear(BlockId id) => AreNear(_first, id);
+    private bool IsNear(in BlockId id) => AreNear(_first, id);
 
     // False also where they are scattered.
-    private bool TryPlace(BlockId id, out int place)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool TryPlace(in BlockId id, out int place)
     {
         place = (int)(id.Low - _first.Low);
         if (!IsNear(id) || !_distances.Has(place))

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Crux.Machines.Flock.Codec;
 using Crux.Machines.Flock.Detection;
 using Crux.Machines.Flock.Gossip;
@@ -93,13 +94,16 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
     }
 
     /// <summary>Takes records from <paramref name="informant"/>.</summary>
+    /// <remarks>Compiled by itself: inside its callers the compiler has no budget left to inline what the loop calls.</remarks>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void Learn(in Sections sections, NetAddress informant, bool isSpread)
     {
         Outdated.Clear();
-        if (isSpread)
-            rumors.Fetch(sections.All);
         var arrivals = state.Outbox.Scratch.Arrivals;
-        arrivals.Count = 0;
+        arrivals.Clear();
+        var blocks = state.View.Blocks;
+        foreach (ref readonly var section in sections.All)
+            blocks.Find(section.Block)?.FetchToLearn(section.Slots);
         foreach (ref readonly var section in sections.All)
         {
             // While a flock forms, hundreds of thousands of records come to each node, and nearly all are held already, or new and well.
@@ -115,32 +119,41 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
 
     private bool TryEnter(in RecordSection section, ReadOnlySpan<byte> message, ArrivalList arrivals, int hops)
     {
-        var (view, before) = (state.View, arrivals.Count);
+        var view = state.View;
         var block = view.FindBlock(section.Block);
-        if (!section.TrySift(message, block, arrivals) || arrivals.Count - before > view.Room || view.HasEpitaphOfAny(arrivals.From(before)))
-        {
-            arrivals.Count = before;
+        var room = arrivals.Room;
+        var count = section.Sift(message, block, room);
+        if (count <= 0)
+            return count == 0;
+        var salts = room[..count];
+        var slots = block is null ? section.Slots : section.Slots.Without(block.Held);
+        if (count > view.Room || view.HasEpitaphOfAny(section.Block, slots, salts))
             return false;
-        }
-        if (arrivals.Count == before)
-            return true;
         // Up to a size news is told more often, and the first of them may come before it is reached.
-        var early = Math.Clamp(Rumors.MediumFlock - view.LiveCount, 0, arrivals.Count - before);
-        block ??= view.BlockFor(section.Block);
-        var slots = section.Slots.Without(block.Held);
-        view.Enter(block, slots, arrivals.From(before));
-        rumors.Tell(block, slots, hops, early);
+        var early = Math.Clamp(Rumors.MediumFlock - view.LiveCount, 0, count);
+        if (block is null)
+        {
+            block = view.BlockFor(section.Block);
+            block.FetchToLearn(slots);
+        }
+        view.Enter(block, slots, salts);
+        arrivals.Add(section.Block, slots);
+        if (hops > 0)
+            rumors.TellArrivals(block, slots, hops, early);
         return true;
     }
 
     private void Announce(ArrivalList arrivals)
     {
-        if (arrivals.Count == 0)
+        if (arrivals.IsEmpty)
             return;
-        state.View.Announce(arrivals.From(0));
-        (ChangedAt, StirredAt, FoundAt, arrivals.Count) = (state.Now, state.Now, state.Now, 0);
+        state.View.Announce(arrivals.All);
+        arrivals.Clear();
+        (ChangedAt, StirredAt, FoundAt) = (state.Now, state.Now, state.Now);
     }
 
+    // The long way, kept out of that loop.
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void Learn(in RecordSection section, ReadOnlySpan<byte> message, NetAddress informant, int hops)
     {
         var block = state.View.FindBlock(section.Block);

@@ -31,6 +31,18 @@ internal sealed class Epitaphs
         _older.Remove(Slot.KeyOf(member));
     }
 
+    /// <summary>Whether one of these first lives is known to have ended; the salts are in the order of the slots.</summary>
+    public bool HasAny(in BlockId block, in SlotSet slots, ReadOnlySpan<ulong> salts)
+    {
+        var next = 0;
+        foreach (var slot in slots.Ascending)
+        {
+            if (EndOf(new MemberRecord(block.Slot((byte)slot), MemberRecord.FirstLife, RecordStatus.Alive, salts[next++])) is not null)
+                return true;
+        }
+        return false;
+    }
+
     /// <summary>The tombstone that ended this life, or a later one of its boot; null where none is known.</summary>
     public MemberRecord? EndOf(MemberRecord life)
     {

@@ -10,7 +10,7 @@ namespace Crux.Machines.Flock.Membership;
 /// </remarks>
 public sealed class KnownBoots
 {
-    private readonly Dictionary<BlockId, ulong[]> _blocks = [];
+    private readonly Dictionary<BlockId, KnownBlock> _blocks = [];
     private readonly Dictionary<BlockId, NodeBlob?[]> _blobs = [];
 
     /// <summary>Makes room for an address. Not while a machine runs.</summary>
@@ -18,7 +18,7 @@ public sealed class KnownBoots
     {
         if (_blocks.ContainsKey(BlockId.Of(address)))
             return;
-        _blocks.Add(BlockId.Of(address), new ulong[BlockId.Slots]);
+        _blocks.Add(BlockId.Of(address), KnownBlock.Create());
         _blobs.Add(BlockId.Of(address), new NodeBlob?[BlockId.Slots]);
     }
 
@@ -32,14 +32,10 @@ public sealed class KnownBoots
             blobs[BlockId.SlotOf(blob.Address)] ??= blob;
     }
 
-    internal void Add(NetAddress address, ulong salt)
-    {
-        if (Of(BlockId.Of(address)) is { } salts && salts[BlockId.SlotOf(address)] == 0)
-            salts[BlockId.SlotOf(address)] = salt;
-    }
+    internal void Add(NetAddress address, ulong salt) => Of(BlockId.Of(address)).Add(address, salt);
 
-    /// <summary>A block's salts by slot, 0 where none is known; null where there is no room for the block.</summary>
-    internal ulong[]? Of(BlockId block) => _blocks.GetValueOrDefault(block);
+    /// <summary>Knows none where there is no room for the block.</summary>
+    internal KnownBlock Of(BlockId block) => _blocks.GetValueOrDefault(block);
 
     /// <summary>The blob of the first boot at an address; null where none is known.</summary>
     internal NodeBlob? BlobAt(NetAddress address) => _blobs.GetValueOrDefault(BlockId.Of(address))?[BlockId.SlotOf(address)];

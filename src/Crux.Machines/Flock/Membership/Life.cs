@@ -5,6 +5,9 @@ internal readonly record struct Life(ulong Salt, uint Incarnation, RecordStatus 
 {
     public bool IsLive => Status <= RecordStatus.Unreachable;
 
+    /// <summary>That with which a boot begins.</summary>
+    public static Life First(ulong salt) => new(salt, MemberRecord.FirstLife, RecordStatus.Alive);
+
     /// <summary>Precedence of two lives of one slot.</summary>
     public int CompareTo(Life other)
     {

@@ -21,6 +21,9 @@ internal struct SlotSet
     public readonly int Count =>
         BitOperations.PopCount(this[0]) + BitOperations.PopCount(this[1]) + BitOperations.PopCount(this[2]) + BitOperations.PopCount(this[3]);
 
+    /// <summary>A bit for each eight slots, set where it has one of them.</summary>
+    public readonly uint Octets => (~Vector256.Equals(Bits.AsByte(), Vector256<byte>.Zero)).ExtractMostSignificantBits();
+
     /// <summary>The set of one slot.</summary>
     public static SlotSet Of(int slot) => Of(Vector256.Equals(Vector256<ulong>.Indices, Vector256.Create((ulong)(slot >> 6))) & Vector256.Create(1UL << (slot & 63)));
 
@@ -41,6 +44,8 @@ internal struct SlotSet
     public void Add(in SlotSet other) => this = Or(other);
 
     public void Remove(int slot) => this[slot >> 6] &= ~(1UL << (slot & 63));
+
+    public void Set(int slot, bool isIn) => this[slot >> 6] = (this[slot >> 6] & ~(1UL << (slot & 63))) | ((isIn ? 1UL : 0) << (slot & 63));
 
     /// <summary>How many of the set's slots come before this one.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -95,6 +100,8 @@ internal struct SlotSet
     /// <summary>The first so many of the set's slots.</summary>
     public readonly SlotSet First(int count)
     {
+        if (count >= Count)
+            return this;
         var (first, rest) = (this, this);
         for (var slot = Next(0); slot >= 0 && count > 0; slot = Next(slot + 1), count--)
             rest.Remove(slot);

@@ -8,30 +8,36 @@ namespace Crux.Machines.Flock.Membership;
 /// What the view holds of 256 neighbouring addresses, close together: ten thousand views of ten thousand members have to fit one
 /// process, and two views are compared block by block.
 /// </summary>
-/// <param name="id">Which block.</param>
-/// <param name="known">The salts of <see cref="KnownBoots"/> there, if the machine's owner has some.</param>
-internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
+internal sealed class ViewBlock
 {
-    // In the order in which they lie in memory: what is looked at for every datagram is close together.
-    private readonly BlockId _id = id;
+    /// <summary>So far into it lies all that its records are read and written by.</summary>
+    public const int RecordBytes = 104;
+
+    /// <summary>All of it.</summary>
+    public const int SizeBytes = 184;
+
+    // Null while all that are held are known boots, reachable and in their first life.
+    private SlotStates? _states;
+
+    // In the order in which they lie in memory.
+    private KnownBlock _known;
     private SlotSet _held;
-    private SlotSet _live;
-    private SlotSet _reachable;
-
-    // Of the boot that is known there: of these no salt is kept here, and of all others it is in _lives.
-    private SlotSet _known;
+    private BlockId _id;
     private SlotMap<Slot> _met;
-    private SlotSet _evicted;
     private SlotMap<NodeBlob> _blobs;
-    private SlotLives? _lives;
 
-    // How many lives the known ones have behind them; null until one has any.
-    private byte[]? _pastLives;
+    /// <inheritdoc cref="Become"/>
+    public ViewBlock(BlockId id, KnownBlock known = default) => Become(id, known);
 
-    public BlockId Id => _id;
+    /// <summary>A blank, which is yet to <see cref="Become"/> a block.</summary>
+    public ViewBlock()
+    {
+    }
+
+    public ref readonly BlockId Id => ref _id;
 
     /// <summary>Mixes the block into its records' hashes, and deals blocks out to parts of a view.</summary>
-    public ulong Key { get; } = id.Key;
+    public ulong Key { get; private set; }
 
     /// <summary>Sum of the hashes of its live records.</summary>
     public ulong Hash { get; private set; }
@@ -39,34 +45,37 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
     /// <summary>Slots of which anything is known, tombstones too.</summary>
     public ref readonly SlotSet Held => ref _held;
 
-    public ref readonly SlotSet Live => ref _live;
+    public ref readonly SlotSet Live => ref _states is null ? ref _held : ref _states.Live;
 
-    public ref readonly SlotSet Reachable => ref _reachable;
+    public ref readonly SlotSet Reachable => ref _states is null ? ref _held : ref _states.Reachable;
 
     /// <summary>The acquaintances among its slots; <see cref="ViewTable"/> keeps them.</summary>
     public ref SlotMap<Slot> Met => ref _met;
 
-    public int HeldCount { get; private set; }
+    public int HeldCount => _held.Count;
 
-    public int LiveCount { get; private set; }
+    public int LiveCount => Live.Count;
 
-    public int ReachableCount { get; private set; }
+    public int ReachableCount => Reachable.Count;
 
     /// <summary>When slots of it became unreachable; null where none ever did.</summary>
-    public Partings? Partings { get; private set; }
+    public Partings? Partings => _states?.Partings;
 
     /// <summary>What is under way to others of its slots; <see cref="Gossip.Rumors"/> keeps it.</summary>
     public Gossip.BlockNews? News { get; set; }
 
     public MemberRecord this[int slot] => new(Id.Slot((byte)slot), IncarnationAt(slot), StatusAt(slot), SaltAt(slot));
 
-    public ulong SaltAt(int slot) => _known.Has(slot) ? known![slot] : _lives!.SaltAt(slot);
+    /// <summary>Says which block it is: once, before anything else.</summary>
+    /// <param name="id">The block.</param>
+    /// <param name="known">The boots that the machine's owner knows there.</param>
+    public void Become(BlockId id, KnownBlock known) => (_id, Key, _known) = (id, id.Key, known);
 
-    public uint IncarnationAt(int slot) => _known.Has(slot) ? MemberRecord.FirstLife + (_pastLives?[slot] ?? 0u) : _lives!.IncarnationAt(slot);
+    public ulong SaltAt(int slot) => _states is null || _states.Known.Has(slot) ? _known.SaltAt(slot) : _states.Lives!.SaltAt(slot);
 
-    public RecordStatus StatusAt(int slot) => _reachable.Has(slot) ? RecordStatus.Alive
-        : _live.Has(slot) ? RecordStatus.Unreachable
-        : _evicted.Has(slot) ? RecordStatus.Evicted : RecordStatus.Left;
+    public uint IncarnationAt(int slot) => _states?.IncarnationAt(slot) ?? MemberRecord.FirstLife;
+
+    public RecordStatus StatusAt(int slot) => _states?.StatusAt(slot) ?? (_held.Has(slot) ? RecordStatus.Alive : RecordStatus.Left);
 
     /// <summary>What a slot that is held holds.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -75,9 +84,9 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
     /// <summary>The salts of these, in the order of the slots, as a part of <paramref name="room"/>.</summary>
     public Span<ulong> SaltsOf(in SlotSet slots, Span<ulong> room)
     {
-        var (shared, count) = (slots.Without(_known).IsEmpty ? known : null, 0);
+        var (known, areKnown, count) = (_known, _states is null || slots.Without(_states.Known).IsEmpty, 0);
         foreach (var slot in slots.Ascending)
-            room[count++] = shared is null ? SaltAt(slot) : shared[slot];
+            room[count++] = areKnown ? known.SaltAt(slot) : SaltAt(slot);
         return room[..count];
     }
 
@@ -90,7 +99,7 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
     }
 
     /// <summary>Whether all of these are reachable and in their first life, as far as a look tells: false too where others of the block are not.</summary>
-    public bool AreFresh(in SlotSet slots) => _pastLives is null && _lives?.AreFirst != false && slots.Without(_reachable).IsEmpty;
+    public bool AreFresh(in SlotSet slots) => _states?.AreFirst != false && slots.Without(Reachable).IsEmpty;
 
     public bool TryGet(int slot, out MemberRecord record)
     {
@@ -112,7 +121,7 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
     /// <summary>Live slots whose blob is not here.</summary>
     public SlotSet Unidentified()
     {
-        var (lacking, kept) = (_live, _live.And(_blobs.Slots));
+        var (lacking, kept) = (Live, Live.And(_blobs.Slots));
         for (var slot = kept.Next(0); slot >= 0; slot = kept.Next(slot + 1))
         {
             if (BlobAt(slot) is not null)
@@ -126,91 +135,79 @@ internal sealed class ViewBlock(BlockId id, ulong[]? known = null)
 
     public void Set(MemberRecord record, Instant now)
     {
-        var slot = BlockId.SlotOf(record.Address);
-        var isNew = !_held.Has(slot);
-        if (isNew)
-            HeldCount++;
-        else
-            Count(slot, LifeAt(slot), -1);
-        Write(slot, record.Salt, record.Incarnation);
+        var (slot, life) = (BlockId.SlotOf(record.Address), new Life(record.Salt, record.Incarnation, record.Status));
+        var wasHeld = _held.Has(slot);
+        if (wasHeld)
+            Hash -= HashOf(slot, LifeAt(slot));
+        Hash += HashOf(slot, life);
+        Write(slot, life);
         if (record.Status == RecordStatus.Unreachable)
-            (Partings ??= new Partings()).Note(slot, now, wasHere: !isNew);
-        if (record.Status == RecordStatus.Evicted)
-            _evicted.Add(slot);
-        else
-            _evicted.Remove(slot);
-        Count(slot, new Life(record.Salt, record.Incarnation, record.Status), 1);
+            (_states!.Partings ??= new Partings()).Note(slot, now, wasHeld);
     }
 
-    /// <summary>Takes in members at slots that were not held.</summary>
+    /// <summary>Takes in members, reachable and in their first life, at slots that were not held.</summary>
+    /// <param name="slots">Where.</param>
+    /// <param name="salts">Who, in the order of the slots.</param>
     /// <returns>What that adds to the hash.</returns>
-    public ulong Enter(in SlotSet slots, in Arrivals arrivals)
+    public ulong Enter(in SlotSet slots, ReadOnlySpan<ulong> salts)
     {
-        var (hash, incarnation) = (0UL, MemberRecord.FirstLife);
-        var shared = _pastLives is null ? known : null;
-        _held.Add(slots);
-        _live.Add(slots);
-        _reachable.Add(slots);
-        _known.Add(slots);
-        for (var i = 0; i < arrivals.Count; i++)
-        {
-            var (slot, salt) = (BlockId.SlotOf(arrivals.Addresses[i]), arrivals.Salts[i]);
-            if (shared is null || shared[slot] != salt || salt == 0)
-                Write(slot, salt, incarnation);
-            hash += MemberRecord.HashOf(Key, slot, new Life(salt, incarnation, RecordStatus.Alive));
-        }
+        var hash = (_states is null ? EnterKnown(slots, salts) : null) ?? EnterAny(slots, salts);
         Hash += hash;
-        HeldCount += arrivals.Count;
-        LiveCount += arrivals.Count;
-        ReachableCount += arrivals.Count;
         return hash;
     }
 
     /// <summary>Forgets a slot that is held.</summary>
     public void Remove(int slot)
     {
-        Count(slot, LifeAt(slot), -1);
+        Hash -= HashOf(slot, LifeAt(slot));
         _held.Remove(slot);
-        _evicted.Remove(slot);
-        HeldCount--;
-        _known.Remove(slot);
-        _lives?.Remove(slot);
+        _states?.Remove(slot);
         _blobs.Remove(slot);
     }
 
-    private void Write(int slot, ulong salt, uint incarnation)
+    /// <summary>Has the processor fetch what the records of these slots are written with.</summary>
+    public void FetchToWrite(in SlotSet slots) => _known.FetchSalts(slots);
+
+    /// <summary>The same for what they are compared with, and entered by.</summary>
+    public void FetchToLearn(in SlotSet slots)
     {
-        _held.Add(slot);
-        var pastLives = incarnation - MemberRecord.FirstLife;
-        if (salt != 0 && pastLives <= byte.MaxValue && known?[slot] == salt)
-        {
-            if (pastLives > 0 || _pastLives is not null)
-                (_pastLives ??= new byte[BlockId.Slots])[slot] = (byte)pastLives;
-            _known.Add(slot);
-            _lives?.Remove(slot);
-            return;
-        }
-        _known.Remove(slot);
-        (_lives ??= new SlotLives()).Set(slot, salt, incarnation);
+        _known.FetchSalts(slots);
+        _known.FetchHashes(slots.Without(_held));
     }
 
-    private void Count(int slot, in Life life, int by)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private ulong? EnterKnown(in SlotSet slots, ReadOnlySpan<ulong> salts)
     {
-        if (life.Status > RecordStatus.Unreachable)
-            return;
-        var hash = MemberRecord.HashOf(Key, slot, life);
-        Hash += by > 0 ? hash : 0 - hash;
-        LiveCount += by;
-        if (by > 0)
-            _live.Add(slot);
-        else
-            _live.Remove(slot);
-        if (life.Status != RecordStatus.Alive)
-            return;
-        ReachableCount += by;
-        if (by > 0)
-            _reachable.Add(slot);
-        else
-            _reachable.Remove(slot);
+        var (known, hash, next) = (_known, 0UL, 0);
+        foreach (var slot in slots.Ascending)
+        {
+            if (!known.Holds(slot, salts[next++]))
+                return null;
+            hash += known.HashAt(slot);
+        }
+        _held.Add(slots);
+        return hash;
     }
+
+    private ulong EnterAny(in SlotSet slots, ReadOnlySpan<ulong> salts)
+    {
+        var (hash, next) = (0UL, 0);
+        foreach (var slot in slots.Ascending)
+        {
+            var life = Life.First(salts[next++]);
+            Write(slot, life);
+            hash += HashOf(slot, life);
+        }
+        return hash;
+    }
+
+    private void Write(int slot, in Life life)
+    {
+        var isKnown = _known.Holds(slot, life.Salt);
+        if (_states is not null || !isKnown || life != Life.First(life.Salt))
+            (_states ??= new SlotStates(_held)).Set(slot, life, isKnown);
+        _held.Add(slot);
+    }
+
+    private ulong HashOf(int slot, in Life life) => life.IsLive ? MemberRecord.HashOf(Key, slot, life) : 0;
 }

@@ -38,16 +38,8 @@ internal sealed partial class ViewTable
         _burials.Where(burial => burial.At >= since && TryGet(burial.Address, out var record)
             && record.Status == RecordStatus.Evicted && record.Incarnation == burial.Incarnation && _epitaphs?.EndOf(record) is null).Select(burial => burial.Address);
 
-    /// <summary>Whether one of them is a boot whose tombstone has gone.</summary>
-    public bool HasEpitaphOfAny(in Arrivals arrivals)
-    {
-        for (var i = 0; _epitaphs is not null && i < arrivals.Count; i++)
-        {
-            if (_epitaphs.EndOf(arrivals.RecordOf(i)) is not null)
-                return true;
-        }
-        return false;
-    }
+    /// <summary>Whether one of those who say that they begin at these slots is a boot whose tombstone has gone.</summary>
+    public bool HasEpitaphOfAny(in BlockId block, in SlotSet slots, ReadOnlySpan<ulong> salts) => _epitaphs is not null && _epitaphs.HasAny(block, slots, salts);
 
     /// <summary>Where a life that ended long ago is said to go on, and nobody lives at its address, its tombstone is put up again; true where it was.</summary>
     public bool TryRebury(MemberRecord said) => said.IsLive && _epitaphs?.EndOf(said) is { } end && !IsLive(said.Address) && Put(end, Now);

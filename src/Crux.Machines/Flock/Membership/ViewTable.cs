@@ -117,7 +117,7 @@ internal sealed partial class ViewTable(int maxMembers, ulong mySalt = 0)
     /// <summary>Hears of every change of a record.</summary>
     public IViewWitness? Witness { get; set; }
 
-    public ViewBlock? FindBlock(BlockId id) => _blocks.Find(id);
+    public ViewBlock? FindBlock(in BlockId id) => _blocks.Find(id);
 
     /// <summary>What is held of an address; a look, after which the view is as before.</summary>
     public bool TryGet(NetAddress address, out MemberRecord record)
@@ -230,12 +230,12 @@ internal sealed partial class ViewTable(int maxMembers, ulong mySalt = 0)
     /// Takes in members of whose slots nothing is held; there must be room. With <see cref="Announce"/>, which must follow before the view
     /// is changed otherwise, it is as <see cref="Put"/> for each, for less.
     /// </summary>
-    public void Enter(ViewBlock block, in SlotSet slots, in Arrivals arrivals)
+    public void Enter(ViewBlock block, in SlotSet slots, ReadOnlySpan<ulong> salts)
     {
-        Hash += block.Enter(slots, arrivals);
-        _blocks.Recount(block);
-        LiveCount += arrivals.Count;
-        ReachableCount += arrivals.Count;
+        Hash += block.Enter(slots, salts);
+        _blocks.CountArrivals(block.Id, salts.Length);
+        LiveCount += salts.Length;
+        ReachableCount += salts.Length;
     }
 
     /// <summary>Tells of all that have entered since the last time, one at least.</summary>
@@ -330,7 +330,8 @@ internal sealed partial class ViewTable(int maxMembers, ulong mySalt = 0)
 
     private ViewBlock AddBlock(BlockId id)
     {
-        var block = new ViewBlock(id, Known?.Of(id));
+        var block = _blocks.TakeBlank();
+        block.Become(id, Known?.Of(id) ?? default);
         _blocks.Add(block);
         return block;
     }

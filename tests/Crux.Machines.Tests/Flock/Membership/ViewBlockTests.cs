@@ -65,6 +65,30 @@ public sealed class ViewBlockTests
         Assert.Equal((0, 0ul), (up.HeldCount, up.Hash));
     }
 
+    [Theory]
+    [InlineData(1, (byte)RecordStatus.Unreachable, 7)]
+    [InlineData(1, (byte)RecordStatus.Evicted, 7)]
+    [InlineData(2, (byte)RecordStatus.Alive, 7)]
+    [InlineData(1, (byte)RecordStatus.Alive, 1_000)]
+    public void Known_boots_stay_as_they_were_when_the_first_of_their_block_becomes_something_else(uint incarnation, byte status, ulong salt)
+    {
+        var (boots, model, slots) = (new KnownBoots(), new MemberRecord?[BlockId.Slots], default(SlotSet));
+        boots.Reserve(Id.Slot(0));
+        byte[] places = [3, 7, 64, 255];
+        foreach (var slot in places)
+        {
+            model[slot] = new MemberRecord(Id.Slot(slot), 1, RecordStatus.Alive, slot);
+            boots.Add(Id.Slot(slot), slot);
+            slots.Add(slot);
+        }
+        var block = new ViewBlock(Id, boots.Of(Id));
+        block.Enter(slots, [.. places.Select(slot => (ulong)slot)]);
+        Same(model, block);
+        model[7] = new MemberRecord(Id.Slot(7), incarnation, (RecordStatus)status, salt);
+        block.Set(model[7]!.Value, default);
+        Same(model, block);
+    }
+
     private static void Same(MemberRecord?[] model, ViewBlock block)
     {
         var hash = 0ul;
