@@ -33,7 +33,7 @@ internal sealed class NodeConnection : IDisposable
                 ConnectCallback = async (_, token) => Interlocked.Exchange(ref opened, null) ?? await connect(token),
             },
         });
-        var invoker = _channel.CreateCallInvoker();
+        var invoker = Invoker = _channel.CreateCallInvoker();
         Operator = new Operator.OperatorClient(invoker);
         Reeve = new Reeve.ReeveClient(invoker);
         Rules = new RuleDesk.RuleDeskClient(invoker);
@@ -41,6 +41,9 @@ internal sealed class NodeConnection : IDisposable
         KeyNames = new KeyNames.KeyNamesClient(invoker);
         Health = new HealthDesk.HealthDeskClient(invoker);
     }
+
+    /// <summary>For the clients of the node's systems.</summary>
+    public CallInvoker Invoker { get; }
 
     public Operator.OperatorClient Operator { get; }
 

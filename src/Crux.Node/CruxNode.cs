@@ -2,6 +2,7 @@ using Crux.Node.Bootstrap;
 using Crux.Node.Confab;
 using Crux.Node.Flock;
 using Crux.Node.Security;
+using Crux.Node.Systems;
 using Crux.Services.Operator;
 using Microsoft.Extensions.Logging;
 
@@ -21,6 +22,7 @@ public sealed class CruxNode : IAsyncDisposable
     private readonly bool _ownsLevels;
     private readonly OperatorEvents _events;
     private readonly BootSequence _boot;
+    private readonly IReadOnlyList<SystemEntry> _systems;
     private readonly SemaphoreSlim _transition = new(1, 1);
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private NodeCore? _core;
@@ -34,14 +36,21 @@ public sealed class CruxNode : IAsyncDisposable
     /// <param name="clock">What it measures time on; the machine's clock unless told otherwise.</param>
     /// <param name="levels">Log levels that operators set live; given by whoever owns the logging of the process.</param>
     public CruxNode(CruxNodeOptions options, ILoggerFactory loggers, MonotonicClock? clock = null, LogLevelOverrides? levels = null)
+        : this(options, [], loggers, clock, levels)
     {
+    }
+
+    /// <summary>A node that also runs <paramref name="systems"/>, in that order.</summary>
+    public CruxNode(CruxNodeOptions options, IReadOnlyList<SystemEntry> systems, ILoggerFactory loggers, MonotonicClock? clock = null, LogLevelOverrides? levels = null)
+    {
+        _systems = systems;
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(loggers);
         (_options, _loggers, _clock) = (options, loggers, clock ?? BootTime.Clock);
         _ownsLevels = levels is null;
         _levels = levels ?? new LogLevelOverrides(_clock.Time);
         _events = new OperatorEvents(_clock.Time);
-        _boot = new BootSequence(NodeSteps.List(() => Parts), _clock, new BootReporter(loggers.CreateLogger(BootReporter.Category), _events));
+        _boot = new BootSequence([.. NodeSteps.List(() => Parts), .. RunningSystems.Steps(systems, () => Parts.Systems)], _clock, new BootReporter(loggers.CreateLogger(BootReporter.Category), _events));
     }
 
     /// <summary>What carries what it says; the kernel unless a test host gives another.</summary>
@@ -85,6 +94,9 @@ public sealed class CruxNode : IAsyncDisposable
     /// <param name="patience">How far behind its own plan it may be.</param>
     public bool IsAlive(TimeSpan patience) =>
         _parts is { } parts && !parts.Flock.Completion.IsCompleted && _clock.Now() < parts.Flock.DueAt + patience;
+
+    /// <summary>The running system of type <typeparamref name="T"/>. Not before the node has started.</summary>
+    public T GetSystem<T>() => Parts.Systems.Context.Get<T>();
 
     private NodeParts Parts => _parts ?? throw new InvalidOperationException("The node has not started.");
 
@@ -131,7 +143,7 @@ public sealed class CruxNode : IAsyncDisposable
             _core = await NodeCore.OpenAsync(_options, Network, _events, _clock, _loggers);
             // The others are looked for while the rest is made, which takes longer than to find them.
             _core.Flock.Start();
-            _parts = new NodeParts(_core, _options, Network, Boot, _events, _levels, _clock, _loggers);
+            _parts = new NodeParts(_core, _options, _systems, Network, Boot, _events, _levels, _clock, _loggers);
             await _boot.StartAsync(cancellationToken);
             _ = WatchOverAsync(_parts);
         }

@@ -83,6 +83,9 @@ public sealed class CruxNodeOptions
     /// </summary>
     public bool Precedence { get; set; }
 
+    /// <summary>A khan file that this node runs by itself, with or without a flock. Default: none.</summary>
+    public string? List { get; set; }
+
     /// <summary>No operator's matter: tests change it.</summary>
     internal StewardOptions Steward { get; set; } = new();
 

@@ -16,8 +16,13 @@ public sealed class ReferenceTests
         ["Crux.Client"] = ["Crux.Abstractions", "Crux.Listening", "Crux.Protos"],
         ["Crux.Services"] = ["Crux.Machines", "Crux.Protos"],
         ["Crux.Node"] = ["Crux.Listening", "Crux.Services"],
-        ["Crux.Cli"] = ["Crux.Node", "Crux.Protos", "Crux.Simulator"],
-        ["Crux.Daemon"] = ["Crux.Client", "Crux.Node"],
+        ["Crux.Store"] = ["Crux.Node"],
+        ["Crux.Pastiche"] = ["Crux.Node"],
+        ["Crux.Picket"] = ["Crux.Node", "Crux.Pastiche"],
+        ["Crux.Khan"] = ["Crux.Abstractions"],
+        ["Crux.Placement"] = ["Crux.Khan", "Crux.Pastiche", "Crux.Picket", "Crux.Store"],
+        ["Crux.Cli"] = ["Crux.Node", "Crux.Placement", "Crux.Protos", "Crux.Simulator"],
+        ["Crux.Daemon"] = ["Crux.Client", "Crux.Node", "Crux.Placement"],
         ["Crux.Testing"] = ["Crux.Client", "Crux.Node", "Crux.Simulator"],
     };
 

@@ -40,14 +40,13 @@ public sealed partial class CommandDocumentTests
     public void Every_section_of_the_guide_about_a_command_names_only_options_that_there_are()
     {
         var all = Leaves.Values.SelectMany(OptionsOf).Concat(OptionsOf(Root())).Concat(OfTheDaemon).Append("--help").Append("--version").ToHashSet();
-        Assert.Equal([], Named.Matches(Read(Guide)).Select(match => match.Value).Where(option => !all.Contains(option)).Distinct());
+        Assert.Equal([], Named.Matches(string.Concat(Guides())).Select(match => match.Value).Where(option => !all.Contains(option)).Distinct());
     }
 
     [Fact]
     public void The_guides_list_names_every_command()
     {
-        var text = Read(Guide);
-        var list = text[..text.IndexOf("\n## ", StringComparison.Ordinal)];
+        var list = string.Concat(Guides().Select(text => text[..text.IndexOf("\n## ", StringComparison.Ordinal)]));
         // 'allow FROM TO ...  ...; deny: ...; drop: ...': a line may tell of neighbours.
         Assert.Equal([], Leaves.Keys.Where(path => !list.Contains($"crux {path}", StringComparison.Ordinal) && !list.Contains($" {path.Split(' ')[^1]}:", StringComparison.Ordinal)
             && !list.Contains($"; {path.Split(' ')[^1]} ", StringComparison.Ordinal)).Select(path => $"crux {path}"));
@@ -93,7 +92,7 @@ public sealed partial class CommandDocumentTests
     // "## trust allow, deny, drop": one text for each of them; a single word stands in the group of the one before.
     private static Dictionary<string, string> Sections()
     {
-        var text = Read(Guide);
+        var text = string.Join('\n', Guides());
         var found = new Dictionary<string, string>();
         foreach (Match heading in Heading.Matches(text))
         {
@@ -111,11 +110,15 @@ public sealed partial class CommandDocumentTests
         return found;
     }
 
-    private static string Read(string file)
+    private static IEnumerable<string> Guides() => Directory.GetFiles(PathOf("docs/commands")).Order().Select(File.ReadAllText).Prepend(Read(Guide));
+
+    private static string Read(string file) => File.ReadAllText(PathOf(file));
+
+    private static string PathOf(string file)
     {
         var folder = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(folder, "Crux.slnx")))
             folder = Path.GetDirectoryName(folder) ?? throw new InvalidOperationException("Crux.slnx is in no folder above the tests.");
-        return File.ReadAllText(Path.Combine(folder, file));
+        return Path.Combine(folder, file);
     }
 }

@@ -2,6 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Crux.Cli.Json;
 
@@ -46,16 +47,20 @@ namespace Crux.Cli.Json;
 internal sealed partial class CruxJson : JsonSerializerContext
 {
     // Relaxed: these lines go to programs and terminals, never into a web page.
-    private static readonly CruxJson Form = new(new JsonSerializerOptions
+    private static readonly JsonSerializerOptions Form = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    });
+        TypeInfoResolver = JsonTypeInfoResolver.Combine(
+        [
+            new CruxJson(),
+        ]),
+    };
 
-    public static string Text<T>(T answer) => JsonSerializer.Serialize(answer, typeof(T), Form);
+    public static string Text<T>(T answer) => JsonSerializer.Serialize(answer, Form);
 
-    public static string Text(JsonObject answer) => answer.ToJsonString(Form.Options);
+    public static string Text(JsonObject answer) => answer.ToJsonString(Form);
 
     /// <summary>An answer to which keys can be added.</summary>
-    public static JsonObject Node<T>(T answer) => JsonSerializer.SerializeToNode(answer, typeof(T), Form)!.AsObject();
+    public static JsonObject Node<T>(T answer) => JsonSerializer.SerializeToNode(answer, Form)!.AsObject();
 }

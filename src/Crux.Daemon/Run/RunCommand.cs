@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Crux.Daemon.Logging;
 using Crux.Node;
+using Crux.Placement;
 using Crux.Services.Operator;
 using Microsoft.Extensions.Hosting.Systemd;
 
@@ -32,7 +33,7 @@ internal static class RunCommand
             using var loggers = ConsoleLogs.Create(configuration.Root, levels);
             var reporter = new RunReporter(loggers.CreateLogger("Crux.Daemon"), new SystemdNotifier());
             reporter.UnknownKeys(configuration.UnknownKeys);
-            await using var node = new CruxNode(configuration.Options, loggers, levels: levels);
+            await using var node = new CruxNode(configuration.Options, BuiltInSystems.List, loggers, levels: levels);
             return await RunAsync(node, reporter, asked);
         }
         catch (NodeStartException refused)

@@ -6,6 +6,7 @@ using Crux.Machines.Registry;
 using Crux.Node.Confab;
 using Crux.Node.Flock;
 using Crux.Node.Security;
+using Crux.Node.Systems;
 using Crux.Services;
 using Crux.Services.Health;
 using Crux.Services.Operator;
@@ -39,7 +40,9 @@ internal sealed class NodeParts : IAsyncDisposable
     private Task _watchingSocket = Task.CompletedTask;
 
     /// <summary>Wires them to <paramref name="core"/>, which stays the caller's; its flock may have found the others already.</summary>
-    public NodeParts(NodeCore core, CruxNodeOptions options, INodeNetwork network, BootReport boot, OperatorEvents events, LogLevelOverrides levels, MonotonicClock clock, ILoggerFactory loggers)
+    public NodeParts(
+        NodeCore core, CruxNodeOptions options, IReadOnlyList<SystemEntry> systems, INodeNetwork network, BootReport boot, OperatorEvents events, LogLevelOverrides levels,
+        MonotonicClock clock, ILoggerFactory loggers)
     {
         (_core, Events) = (core, events);
         var (identity, doors, flock, memory) = core;
@@ -80,16 +83,30 @@ internal sealed class NodeParts : IAsyncDisposable
         _banned = new BannedKeys(board, flock, _generations);
         _addressWatch = new AddressWatch(flock.Address, options, () => flock.Current, network, clock, new AddressReporter(loggers.CreateLogger(AddressReporter.Category), events));
         _socketWatch = new SocketWatch(Path.GetFullPath(options.Socket), clock.Time, loggers.CreateLogger(BootReporter.Category), events);
+        Systems = new RunningSystems(systems, new NodeContext
+        {
+            Options = options,
+            Facts = facts,
+            FlockDirectory = FlockStore.DirectoryOf(options.StateDirectory, new BlocId(options.Bloc), options.Flock),
+            View = flock,
+            Peers = _channels,
+            Orders = _desk,
+            Operators = _operators,
+            Heartbeater = Heartbeater,
+            Events = events,
+            Clock = clock,
+            Loggers = loggers,
+        });
         var places = NodePlaces.Within(FileLimit.Read());
         Local = new LocalHost(
             options.Socket,
             doors.Local,
             places.Local,
             operators,
-            new OperatorGate(_operators, options.SocketRole, options.SocketGroupRole, loggers),
+            new OperatorGate(_operators, options.SocketRole, options.SocketGroupRole, loggers, Systems.OperatorServices),
             clock.Time,
             loggers,
-            services => services
+            services => Systems.AddServices(services)
                 .AddSingleton(memory.Names)
                 .AddSingleton(door)
                 .AddSingleton(clock.Time)
@@ -111,10 +128,16 @@ internal sealed class NodeParts : IAsyncDisposable
             {
                 routes.MapCruxLocalServices();
                 routes.MapOperator();
+                Systems.MapOperatorServices(routes);
             });
         Peers = new PeerHost(
             flock.Address, doors.Peers, places.Peers, tls, new HandshakeGuard(TimeProvider.System), door, _connections, operators, loggers,
-            services => services.AddSingleton(board).AddSingleton(_generations).AddCruxPeerServices(flock, Steward, Healthminder), routes => routes.MapCruxPeerServices());
+            services => Systems.AddServices(services).AddSingleton(board).AddSingleton(_generations).AddCruxPeerServices(flock, Steward, Healthminder),
+            routes =>
+            {
+                routes.MapCruxPeerServices();
+                Systems.MapPeerServices(routes);
+            });
     }
 
     public NodeId Id => _core.Identity.Id;
@@ -133,6 +156,8 @@ internal sealed class NodeParts : IAsyncDisposable
     public HealthminderDriver Healthminder { get; }
 
     public TrustDriver Trust { get; }
+
+    public RunningSystems Systems { get; }
 
     public LocalHost Local { get; }
 
@@ -171,6 +196,7 @@ internal sealed class NodeParts : IAsyncDisposable
     {
         await _closing.CancelAsync();
         await Local.StopAsync(cancellationToken);
+        await Systems.StopAsync();
         // The goodbye before the steward ends: the others then know who leads next when their streams break.
         await Flock.StopAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await StopServicesAsync();
@@ -191,6 +217,7 @@ internal sealed class NodeParts : IAsyncDisposable
         await _closing.CancelAsync();
         await Flock.AbortAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(Peers.AbortAsync(), Local.AbortAsync());
+        await Systems.StopAsync();
         _channels.Dispose();
     }
 
@@ -198,6 +225,7 @@ internal sealed class NodeParts : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_stopping.CancelAsync(), _closing.CancelAsync());
+        await Systems.DisposeAsync();
         await Flock.DisposeAsync();
         await StopServicesAsync();
         // Whoever watches over the node has heard of what ended it, and of a lost address or socket; of nothing that broke while it stopped.
@@ -212,7 +240,7 @@ internal sealed class NodeParts : IAsyncDisposable
 
     /// <summary>Ends as soon as one of the loops does; faulted where an invariant broke or the node's address or socket was lost. Call once all have started.</summary>
     public Task WatchOverAsync() => _watchingOver = Task.WhenAny(
-        Flock.Completion, Heartbeater.Completion, Reeve.Completion, Steward.Completion, Healthminder.Completion, Trust.Completion, _watchingAddress, _watchingSocket, WatchHeedingAsync()).Unwrap();
+        Flock.Completion, Heartbeater.Completion, Reeve.Completion, Steward.Completion, Healthminder.Completion, Trust.Completion, Systems.Completion, _watchingAddress, _watchingSocket, WatchHeedingAsync()).Unwrap();
 
     // Some end in good order when the flock breaks, and must not come before its fault.
     private async Task WatchHeedingAsync()

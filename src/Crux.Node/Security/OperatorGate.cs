@@ -1,5 +1,6 @@
 using Crux.Machines.Flock.Authority;
 using Crux.Services.Operator;
+using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -10,7 +11,7 @@ namespace Crux.Node.Security;
 /// Stands before everything that the local server serves: an operator's call needs its role, and a connection from a distance reaches
 /// an operator's calls alone, whatever else is served there.
 /// </summary>
-internal sealed class OperatorGate(OperatorBoard board, OperatorRole rootRole, OperatorRole groupRole, ILoggerFactory loggers)
+internal sealed class OperatorGate(OperatorBoard board, OperatorRole rootRole, OperatorRole groupRole, ILoggerFactory loggers, IEnumerable<ServiceDescriptor>? systemServices = null)
 {
     /// <summary>The one call of the reeve's that <c>crux</c> makes.</summary>
     private const string Lookup = "/crux.v1.Reeve/Find";
@@ -19,6 +20,7 @@ internal sealed class OperatorGate(OperatorBoard board, OperatorRole rootRole, O
     private const string Turn = "/crux.v1.KeyTurns/Turn";
 
     private readonly OperatorReporter _reporter = new(loggers);
+    private readonly Dictionary<string, OperatorRole> _systemRoles = VerbRoles.Of(systemServices ?? []);
 
     /// <summary>Passes a call on, or answers it with why not.</summary>
     public Task InvokeAsync(HttpContext context, RequestDelegate next)
@@ -29,8 +31,14 @@ internal sealed class OperatorGate(OperatorBoard board, OperatorRole rootRole, O
         {
             (not null, Lookup) => OperatorRole.View,
             (not null, Turn) => OperatorRole.Operate,
-            _ => VerbRoles.For(path),
+            _ => _systemRoles.TryGetValue(path.TrimEnd('/'), out var listed) ? listed : VerbRoles.For(path),
         };
+        // A service that is mapped but has no roles must not be open to everybody.
+        if (needed is null && !VerbRoles.IsForProcesses(path))
+        {
+            BareAnswer.Refuse(context, StatusCode.Unimplemented, "This node has no such method.");
+            return Task.CompletedTask;
+        }
         // A service's own calls over the socket: file permissions and the map of users guard those.
         if (session is null && needed is null)
         {

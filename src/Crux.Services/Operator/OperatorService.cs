@@ -27,7 +27,8 @@ internal sealed partial class OperatorService(
     HeldUpKeys heldUp,
     IKeyDesk keys,
     KeyGenerations generations,
-    PeerDoor? door = null) : Protos.Operator.OperatorBase
+    PeerDoor? door = null,
+    IStatusWarnings? systems = null) : Protos.Operator.OperatorBase
 {
     private const int SecretBytes = 32;
 
@@ -87,6 +88,7 @@ internal sealed partial class OperatorService(
         if (generations.NotKept is { } unturned)
             reply.Warnings.Add($"{unturned} See 'crux doctor'.");
         reply.Warnings.Add(chronicle.Shared.Find().TakeLast(1).Select(shared => $"{shared.Finding.What} See 'crux doctor'."));
+        reply.Warnings.Add(systems?.Warnings ?? []);
         return reply;
     }
 

@@ -26,6 +26,14 @@ public sealed class OperatorGateTests
         Assert.Equal(isServed, !message.Contains("SocketGroupRole", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_service_without_roles_is_refused_on_the_socket()
+    {
+        var gate = new OperatorGate(new OperatorBoard(default), OperatorRole.Trust, OperatorRole.Trust, NullLoggerFactory.Instance);
+        var (served, _) = await AskAsync(gate, "/crux.v1.Unlisted/Change", session: null);
+        Assert.False(served);
+    }
+
     [Theory]
     [InlineData("/crux.v1.Operator/GetStatus", true)]
     [InlineData("/crux.v1.Reeve/Find", true)]

@@ -1,0 +1,41 @@
+using Crux.Node.Bootstrap;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
+
+namespace Crux.Node.Systems;
+
+/// <summary>A subsystem that runs inside a node on top of the flock and the registry, such as group info or pastiche.</summary>
+/// <remarks>Its gRPC services may be called before <see cref="RunAsync"/> starts. A system that is <see cref="IDisposable"/> is disposed after it has stopped.</remarks>
+public interface INodeSystem
+{
+    /// <summary>
+    /// The services that <see cref="MapOperatorServices"/> maps. A method marked <c>NO_SIDE_EFFECTS</c> needs the role view, any other the role operate.
+    /// The node refuses calls to a service that is not listed here.
+    /// </summary>
+    IReadOnlyList<ServiceDescriptor> OperatorServices => [];
+
+    /// <summary>What <c>crux status</c> should warn about now. Each sentence names the next command to run.</summary>
+    IEnumerable<string> Warnings => [];
+
+    /// <summary>Registers what its gRPC services need. Called once for each of the node's two servers.</summary>
+    void AddServices(IServiceCollection services)
+    {
+    }
+
+    /// <summary>Maps the services that <c>crux</c> calls, over the Unix socket or with <c>--host</c>.</summary>
+    void MapOperatorServices(IEndpointRouteBuilder routes)
+    {
+    }
+
+    /// <summary>Maps the services that other nodes call.</summary>
+    void MapPeerServices(IEndpointRouteBuilder routes)
+    {
+    }
+
+    /// <summary>Runs until <paramref name="stopping"/> is cancelled. Any other exception stops the daemon.</summary>
+    Task RunAsync(CancellationToken stopping);
+
+    /// <summary>Its line in <c>crux boot</c>, now and after each change. Report idle, not waiting, while the flock is unsealed: scripts wait for the boot before they seal.</summary>
+    IAsyncEnumerable<Standing> FollowBootAsync(CancellationToken cancellationToken) => new[] { Standing.Done }.ToAsyncEnumerable();
+}

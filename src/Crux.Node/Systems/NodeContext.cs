@@ -1,0 +1,50 @@
+using Crux.Services;
+using Crux.Services.Health;
+using Crux.Services.Operator;
+using Microsoft.Extensions.Logging;
+
+namespace Crux.Node.Systems;
+
+/// <summary>What a node gives to each of its systems.</summary>
+/// <remarks>Thread-safe once the systems are made.</remarks>
+public sealed class NodeContext
+{
+    /// <summary>The node's settings.</summary>
+    public required CruxNodeOptions Options { get; init; }
+
+    /// <summary>The node's id, name, address and rack.</summary>
+    public required NodeFacts Facts { get; init; }
+
+    /// <summary>This flock's folder in the state directory. A system keeps its files in a subfolder of its own.</summary>
+    public required string FlockDirectory { get; init; }
+
+    /// <summary>Members and leader.</summary>
+    public required IGroupView View { get; init; }
+
+    /// <summary>Channels to other nodes, over mutual TLS.</summary>
+    public required IPeers Peers { get; init; }
+
+    /// <summary>Sealing and this node's attributes.</summary>
+    public required IOrderDesk Orders { get; init; }
+
+    /// <summary>The operators and their roles.</summary>
+    public required OperatorBoard Operators { get; init; }
+
+    /// <summary>Registers this node's services.</summary>
+    public required HeartbeaterDriver Heartbeater { get; init; }
+
+    /// <summary>The events that <c>crux watch</c> shows.</summary>
+    public required OperatorEvents Events { get; init; }
+
+    /// <summary>The node's monotonic clock.</summary>
+    public required MonotonicClock Clock { get; init; }
+
+    /// <summary>The node's log.</summary>
+    public required ILoggerFactory Loggers { get; init; }
+
+    internal List<INodeSystem> Systems { get; } = [];
+
+    /// <summary>The system of type <typeparamref name="T"/>, which must come earlier in the list.</summary>
+    /// <exception cref="InvalidOperationException">There is none.</exception>
+    public T Get<T>() => Systems.OfType<T>().FirstOrDefault() ?? throw new InvalidOperationException($"No {typeof(T).Name} comes earlier in this node's list of systems.");
+}

@@ -1,0 +1,86 @@
+using Crux.Node.Bootstrap;
+using Crux.Services.Operator;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
+
+namespace Crux.Node.Systems;
+
+/// <summary>Makes, starts and stops the systems of one node.</summary>
+internal sealed class RunningSystems : IStatusWarnings, IAsyncDisposable
+{
+    private readonly NodeContext _context;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly TaskCompletionSource _broken = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Task[] _runs;
+
+    public RunningSystems(IReadOnlyList<SystemEntry> entries, NodeContext context)
+    {
+        _context = context;
+        _runs = [.. entries.Select(_ => Task.CompletedTask)];
+        foreach (var entry in entries)
+            context.Systems.Add(entry.Create(context));
+    }
+
+    /// <summary>Faults when a system does; never completes otherwise.</summary>
+    public Task Completion => _broken.Task;
+
+    public NodeContext Context => _context;
+
+    public IEnumerable<ServiceDescriptor> OperatorServices => _context.Systems.SelectMany(system => system.OperatorServices);
+
+    public IEnumerable<string> Warnings => _context.Systems.SelectMany(system => system.Warnings);
+
+    /// <summary>One boot step for each entry.</summary>
+    public static IEnumerable<Step> Steps(IReadOnlyList<SystemEntry> entries, Func<RunningSystems> systems) => entries.Select((entry, index) => new Step
+    {
+        Name = entry.Name,
+        After = ["socket", "heartbeater"],
+        Start = _ => systems().StartAsync(index),
+        Follow = cancellation => systems()._context.Systems[index].FollowBootAsync(cancellation),
+    });
+
+    public IServiceCollection AddServices(IServiceCollection services)
+    {
+        services.AddSingleton(_context).AddSingleton<IStatusWarnings>(this);
+        _context.Systems.ForEach(system => system.AddServices(services));
+        return services;
+    }
+
+    public void MapOperatorServices(IEndpointRouteBuilder routes) => _context.Systems.ForEach(system => system.MapOperatorServices(routes));
+
+    public void MapPeerServices(IEndpointRouteBuilder routes) => _context.Systems.ForEach(system => system.MapPeerServices(routes));
+
+    public async Task StopAsync()
+    {
+        await _stopping.CancelAsync();
+        await Task.WhenAll(_runs);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
+        foreach (var system in _context.Systems.OfType<IDisposable>().Reverse())
+            system.Dispose();
+        _stopping.Dispose();
+    }
+
+    private Task StartAsync(int index)
+    {
+        _runs[index] = Task.Run(() => RunAsync(_context.Systems[index]));
+        return Task.CompletedTask;
+    }
+
+    private async Task RunAsync(INodeSystem system)
+    {
+        try
+        {
+            await system.RunAsync(_stopping.Token);
+        }
+        catch (Exception problem)
+        {
+            if (!_stopping.IsCancellationRequested)
+                _broken.TrySetException(problem);
+        }
+    }
+}

@@ -1,0 +1,35 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace Crux.Pastiche;
+
+/// <summary>The name of a file in pastiche: <c>sha256:</c> and 64 hexadecimal digits.</summary>
+public sealed record Checksum
+{
+    private const string Prefix = "sha256:";
+    private const int Digits = 64;
+
+    private Checksum(string hex) => Hex = hex;
+
+    /// <summary>The digits, in lower case.</summary>
+    public string Hex { get; }
+
+    /// <summary>The checksum with this SHA-256 hash.</summary>
+    public static Checksum FromHash(ReadOnlySpan<byte> hash) => Parse(Convert.ToHexStringLower(hash));
+
+    /// <summary>Reads a checksum in any case, with or without its prefix.</summary>
+    public static bool TryParse(string text, [NotNullWhen(true)] out Checksum? sum, [NotNullWhen(false)] out string? problem)
+    {
+        var hex = text.Trim().ToLowerInvariant();
+        hex = hex.StartsWith(Prefix, StringComparison.Ordinal) ? hex[Prefix.Length..] : hex;
+        sum = hex.Length == Digits && hex.All(char.IsAsciiHexDigit) ? new Checksum(hex) : null;
+        problem = sum is null ? $"'{text}' is not a checksum: write {Prefix} and {Digits} hexadecimal digits, as 'crux files ls' shows them." : null;
+        return sum is not null;
+    }
+
+    /// <summary>Reads a checksum.</summary>
+    /// <exception cref="FormatException">It is none.</exception>
+    public static Checksum Parse(string text) => TryParse(text, out var sum, out var problem) ? sum : throw new FormatException(problem);
+
+    /// <summary><c>sha256:…</c></summary>
+    public override string ToString() => Prefix + Hex;
+}

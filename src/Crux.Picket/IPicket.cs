@@ -1,0 +1,30 @@
+namespace Crux.Picket;
+
+/// <summary>Starts, watches and stops the instances of this node. Instances outlive the daemon.</summary>
+/// <remarks>Thread-safe.</remarks>
+public interface IPicket
+{
+    /// <summary>
+    /// All instances, now and after each change; a slow reader skips to the newest. The first list comes when the instances of an earlier daemon have been adopted.
+    /// After a reboot of the machine none of them runs until <see cref="StartAsync"/> is called again.
+    /// </summary>
+    IAsyncEnumerable<IReadOnlyList<InstanceStatus>> WatchAsync(CancellationToken cancellationToken);
+
+    /// <summary>Keeps an instance running according to its restart policy. For an id that is known and not stopped it changes nothing.</summary>
+    /// <param name="artifactPath">The local copy of the spec's artifact; null if it has none. Its checksum is verified again.</param>
+    /// <exception cref="InstanceRefusedException">This node can't run it: no such program, a fixed port in use, a full disk, no launcher.</exception>
+    Task StartAsync(InstanceSpec spec, string? artifactPath, CancellationToken cancellationToken);
+
+    /// <summary>Begins to stop an instance; it is then stopping, and later stopped. An unknown id is ignored.</summary>
+    /// <exception cref="InstanceRefusedException">The launcher can't be reached; try again.</exception>
+    Task StopAsync(string id, CancellationToken cancellationToken);
+
+    /// <summary>Lets an exclusive instance run until an instant of the node's clock. Its processes are dead by then, even if the daemon is not there to see to it.</summary>
+    /// <exception cref="InstanceRefusedException">The launcher can't be reached; try again.</exception>
+    Task ExtendLeaseAsync(string id, Instant until, CancellationToken cancellationToken);
+
+    /// <summary>An instance's standard output and error, in chunks that end at line ends where possible. Empty for an unknown id.</summary>
+    /// <param name="tailLines">How many of the lines written so far to begin with.</param>
+    /// <param name="follow">Whether to go on with new output, across restarts, until the instance is stopped.</param>
+    IAsyncEnumerable<ReadOnlyMemory<byte>> ReadLogAsync(string id, int tailLines, bool follow, CancellationToken cancellationToken);
+}

@@ -1,0 +1,8 @@
+namespace Crux.Services.Operator;
+
+/// <summary>Warnings for <c>crux status</c> from the parts of a node that this project doesn't know.</summary>
+public interface IStatusWarnings
+{
+    /// <summary>The warnings that hold now.</summary>
+    IEnumerable<string> Warnings { get; }
+}
