@@ -20,6 +20,7 @@ internal static partial class Posix
     private const int StatxWrittenOffset = 112;
     private const int ModeKind = 0xF000;
     private const int ModeSocket = 0xC000;
+    private const int ModeRegular = 0x8000;
     private const int OpenCloseOnExec = 0x80000;
     private const int Interrupted = 4;
     private const int Exists = 17;
@@ -35,6 +36,10 @@ internal static partial class Posix
     /// <summary>Whether a socket is at <paramref name="path"/>.</summary>
     /// <exception cref="IOException">The file can't be looked at.</exception>
     public static bool IsSocket(string path) => (MemoryMarshal.Read<ushort>(StatOf(path)[StatxModeOffset..]) & ModeKind) == ModeSocket;
+
+    /// <summary>Whether a regular file is at <paramref name="path"/>; links are followed.</summary>
+    /// <exception cref="IOException">The file can't be looked at.</exception>
+    public static bool IsRegularFile(string path) => (MemoryMarshal.Read<ushort>(StatOf(path)[StatxModeOffset..]) & ModeKind) == ModeRegular;
 
     /// <summary>Links are followed, which .NET's times and lengths don't do.</summary>
     /// <exception cref="IOException">The file can't be looked at.</exception>
