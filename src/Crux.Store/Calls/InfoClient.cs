@@ -1,0 +1,100 @@
+using Crux.Store.Discovery;
+using Crux.Store.Keepers;
+using Crux.Store.Wire;
+using Grpc.Core;
+
+namespace Crux.Store.Calls;
+
+/// <summary>Takes a request to the store's leader, and retries through elections.</summary>
+internal sealed class InfoClient(GroupInfoOptions options, MonotonicClock clock, Signal changed)
+{
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10), LongestPause = TimeSpan.FromMilliseconds(320);
+
+    private (Id128 Flock, long Index) _applied;
+
+    /// <summary>Returns a reply with the code Ok, or throws <see cref="GroupInfoException"/>.</summary>
+    public async Task<Reply> AskAsync(InfoSession session, Request request, Instant deadline, CancellationToken cancellationToken)
+    {
+        request = new Request(request) { Flock = session.Peers.Flock, Store = session.Births.Birth!.Store };
+        lock (changed)
+            request.Commit?.AfterIndex = _applied.Flock == session.Uuid ? _applied.Index : 0;
+        var (isUncertain, problem) = (false, "No majority of group info's keepers answered. See 'crux info status'.");
+        for (var pause = TimeSpan.Zero; clock.Now() < deadline && !session.Ended.IsCancellationRequested;)
+        {
+            var change = changed.Next;
+            if (session.Locator.Leader is null)
+                await SearchAsync(session, deadline, cancellationToken);
+            var reply = await AttemptAsync(session, request, deadline, cancellationToken);
+            switch (reply.Code)
+            {
+                case ReplyCode.Ok:
+                    lock (changed)
+                        _applied = (session.Uuid, _applied.Flock == session.Uuid ? Math.Max(_applied.Index, reply.Index) : reply.Index);
+                    return reply;
+                case ReplyCode.Refused:
+                    throw new GroupInfoException(InfoFault.Refused, reply.Problem);
+                case ReplyCode.Compacted:
+                    throw new GroupInfoException(
+                        InfoFault.Compacted,
+                        $"Group info does not have the changes after revision {request.Changes?.AfterRevision}; it is at revision {reply.Revision}. Run 'crux info list', and watch from its revision.");
+                case ReplyCode.Expired when isUncertain:
+                    deadline = Instant.Zero;
+                    continue;
+                case ReplyCode.Expired:
+                    request = request.Clone();
+                    request.Commit.AfterIndex = reply.Index;
+                    continue;
+                case ReplyCode.NoSpace:
+                    problem = $"The disk of group info's leader {reply.Leader?.Name} has no room: {reply.Problem.TrimEnd('.')}. Free space there.";
+                    break;
+                case not ReplyCode.NotLeader:
+                    isUncertain |= request.Commit is not null;
+                    break;
+            }
+            session.Locator.Suggest(reply.Leader);
+            await Signal.WaitAsync(change, pause, clock, cancellationToken);
+            pause = TimeSpan.FromTicks(Math.Clamp(2 * pause.Ticks, FirstPause.Ticks, LongestPause.Ticks));
+        }
+        throw isUncertain
+            ? new GroupInfoException(InfoFault.Indeterminate, $"The write was not confirmed, and may or may not have happened. {problem}")
+            : new GroupInfoException(InfoFault.Unavailable, request.Commit is null ? problem : $"Nothing was written. {problem}");
+    }
+
+    private async Task SearchAsync(InfoSession session, Instant deadline, CancellationToken cancellationToken)
+    {
+        var search = session.Locator.SearchAsync(session.Ended);
+        await Signal.WaitAsync(search, TimeSpan.FromTicks(Math.Max(0, (deadline - clock.Now()).Ticks)), clock, cancellationToken);
+    }
+
+    private async Task<Reply> AttemptAsync(InfoSession session, Request request, Instant deadline, CancellationToken cancellationToken)
+    {
+        var left = deadline - clock.Now();
+        if (left <= TimeSpan.Zero || session.Locator.Leader is not { } leader || session.Peers.Find(leader) is not { } member)
+            return new Reply { Code = ReplyCode.NotLeader };
+        // A write leaves time for a retry at another leader. A large listing may need all the time.
+        var limit = request.Changes is not null ? Replica.PollTime + InfoPeers.CallLimit : request.HasList || left < options.CallTimeout / 2 ? left : options.CallTimeout / 2;
+        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, session.Ended);
+        attempt.CancelAfter(limit);
+        try
+        {
+            var call = member.Id == session.Peers.View.Self ? session.AskAsync(request, attempt.Token) : session.Peers.AskAsync(member, request, limit, attempt.Token);
+            // A leader that froze never answers, so the call ends when this node learns of another.
+            for (var change = changed.Next; !call.IsCompleted; change = changed.Next)
+            {
+                if (session.Keeper.View.Leader is { } newer && newer.Replica != leader.Replica)
+                    await attempt.CancelAsync();
+                await Task.WhenAny(call, change);
+            }
+            return await call;
+        }
+        catch (RpcException problem) when (problem.Status.DebugException is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError })
+        {
+            return new Reply { Code = ReplyCode.NotLeader };
+        }
+        catch (Exception problem) when (problem is RpcException or OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return new Reply { Code = ReplyCode.Uncertain };
+        }
+    }
+}

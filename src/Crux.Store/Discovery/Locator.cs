@@ -1,0 +1,51 @@
+using Crux.Store.Wire;
+using Grpc.Core;
+
+namespace Crux.Store.Discovery;
+
+/// <summary>Finds the birth record, the keepers and their leader by asking other nodes.</summary>
+internal sealed class Locator(InfoSession session)
+{
+    private volatile Keeper? _hint;
+    private int _turn;
+
+    /// <summary>The leader as far as this node knows.</summary>
+    public Keeper? Leader => session.Keeper.View.Leader ?? _hint;
+
+    public void Suggest(Keeper? leader) => _hint = leader;
+
+    /// <summary>Asks one keeper, and then one other node, until one of them names a leader. Each call asks others than the last.</summary>
+    public async Task SearchAsync(CancellationToken cancellationToken)
+    {
+        var (view, turn) = (session.Peers.View, Interlocked.Increment(ref _turn) & int.MaxValue);
+        bool IsOther(Member? member) => member is { Status: MemberStatus.Alive } && member.Id != view.Self;
+        Member? Pick(IEnumerable<Member?> members) => members.Where(IsOther).ToList() is { Count: > 0 } all ? all[turn / 2 % all.Count] : null;
+
+        var keeper = Pick((session.Births.Roster?.Keepers ?? []).Select(session.Peers.Find));
+        // The flock's voters keep their roster fresh. Any member may be the last one that has the birth record.
+        var other = turn % 2 == 1 ? Pick([view.Leader is { } leader ? view.Find(leader) : null]) ?? Pick(view.Voters.Select(view.Find)) : Pick(view.Members);
+        foreach (var member in new[] { keeper, other }.OfType<Member>().Distinct())
+        {
+            if (await ExchangeAsync(member, cancellationToken))
+                return;
+        }
+    }
+
+    /// <summary>Exchanges locations with a node, and returns whether it named a leader.</summary>
+    public async Task<bool> ExchangeAsync(Member member, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var location = await session.Peers.LocateAsync(member, cancellationToken);
+            session.Learn(location);
+            if (location.Leader is null || location.Birth?.Store != session.Births.Birth?.Store)
+                return false;
+            _hint = location.Leader;
+            return true;
+        }
+        catch (RpcException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,56 @@
+using Crux.Store.Wire;
+
+namespace Crux.Store.Keepers;
+
+/// <summary>Decides which nodes keep the store: 1, 3 or 5, spread over racks.</summary>
+internal static class KeeperChoice
+{
+    /// <summary>A learner that lacks at most this many entries has caught up.</summary>
+    private const int CaughtUpEntries = 64;
+
+    public static int CountFor(int nodes) => nodes >= 5 ? 5 : nodes >= 3 ? 3 : 1;
+
+    /// <summary>The candidates in the order in which to add them: each is from the rack that has the fewest keepers by then. Ties keep their order.</summary>
+    public static IEnumerable<Member> Spread(IEnumerable<string> usedRacks, IEnumerable<Member> candidates)
+    {
+        var used = usedRacks.CountBy(rack => rack).ToDictionary();
+        for (var rest = candidates.ToList(); rest.MinBy(member => used.GetValueOrDefault(member.Rack)) is { } next; rest.Remove(next))
+        {
+            used[next.Rack] = used.GetValueOrDefault(next.Rack) + 1;
+            yield return next;
+        }
+    }
+
+    /// <summary>The next change; null if there is none to make now.</summary>
+    /// <param name="keepers">As the leader sees them.</param>
+    /// <param name="candidates">Nodes that could get a new replica.</param>
+    public static RosterStep? Next(IReadOnlyList<KeeperStatus> keepers, IReadOnlyList<Member> candidates, GroupInfoOptions options)
+    {
+        bool IsGone(KeeperStatus it) => it.Lost || it.SilentMs > options.ReplaceAfter.TotalMilliseconds;
+        bool IsReady(KeeperStatus it) => !it.Lost && it.SilentMs < options.ElectionTimeout.TotalMilliseconds && it.Behind <= CaughtUpEntries;
+
+        var voters = keepers.Where(it => !it.Keeper.Learner).ToList();
+        var learners = keepers.Where(it => it.Keeper.Learner).ToList();
+        var staying = voters.Where(it => !IsGone(it)).ToList();
+        if (learners.Find(IsGone) is { } goneLearner)
+            return new(Remove: goneLearner.Keeper);
+        // Three voters never shrink: two tolerate no failure either, and the third may come back.
+        var target = Math.Max(CountFor(staying.Count + learners.Count + candidates.Count), voters.Count > 1 ? 3 : 1);
+        var racks = staying.Select(it => it.Keeper.Rack).ToList();
+        if (voters.Count > target && voters.Find(IsGone) is { } gone)
+            return new(Remove: gone.Keeper);
+        if (voters.Count > target)
+            return voters.TrueForAll(IsReady) ? new(Remove: voters.MaxBy(it => (racks.Count(rack => rack == it.Keeper.Rack), !it.Leads))!.Keeper) : null;
+
+        bool Improves(string rack) => racks.Count(it => it == rack) + 1 < racks.CountBy(it => it).Max(count => count.Value);
+        var best = Spread(racks.Concat(learners.Select(it => it.Keeper.Rack)), candidates).FirstOrDefault();
+        if (best is not null && (staying.Count + learners.Count < target || (learners.Count == 0 && voters.TrueForAll(IsReady) && Improves(best.Rack))))
+            return new(Add: best);
+        if (learners.Count == 0)
+            return null;
+        if (staying.Count >= target && !Improves(learners[0].Keeper.Rack))
+            return new(Remove: learners[0].Keeper);
+        // Two voters are worse than one, so a single voter waits until both learners are ready.
+        return learners.Count(IsReady) >= (voters.Count == 1 ? 2 : 1) ? new(Promote: learners.Find(IsReady)!.Keeper) : null;
+    }
+}

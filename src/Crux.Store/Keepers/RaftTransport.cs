@@ -1,0 +1,90 @@
+using System.Collections.Concurrent;
+using System.Threading.Channels;
+using Crux.Store.Discovery;
+using Crux.Store.Wire;
+using Grpc.Core;
+
+namespace Crux.Store.Keepers;
+
+/// <summary>Sends Raft messages to other nodes, in order and in batches. Messages that can't be sent are dropped, and Raft repeats them.</summary>
+internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Signal changed, CancellationToken stopping)
+{
+    /// <summary>With this many messages waiting for one node, the oldest is dropped.</summary>
+    private const int MaxQueued = 64;
+
+    /// <summary>Beyond this many remembered replicas a table is cleared; it fills again from the next messages.</summary>
+    private const int MaxRemembered = 256;
+
+    private const int BatchBytes = 1 << 20;
+
+    private static readonly TimeSpan DeliveryLimit = TimeSpan.FromSeconds(5);
+
+    private readonly Dictionary<NodeId, ChannelWriter<RaftMessage>> _queues = [];
+    private readonly ConcurrentDictionary<ulong, NodeId> _senders = new();
+    private readonly ConcurrentDictionary<ulong, bool> _lost = new();
+
+    /// <summary>Whether a replica's node has said that it no longer has that log.</summary>
+    public bool IsLost(ulong replica) => _lost.ContainsKey(replica);
+
+    /// <summary>Notes where a replica is, since a follower must answer a leader that its roster does not name yet.</summary>
+    public void Remember(ulong replica, NodeId node) => Put(_senders, replica, node);
+
+    /// <summary>Queues messages. Only the replica's thread calls it.</summary>
+    public void Send(List<RaftMessage> messages, Roster roster)
+    {
+        foreach (var message in messages)
+        {
+            var keeper = roster.Keepers.FirstOrDefault(keeper => keeper.Replica == message.To);
+            if ((keeper is null ? (_senders.TryGetValue(message.To, out var sender) ? sender : null) : peers.Find(keeper)?.Id) is { } node)
+                QueueOf(node).TryWrite(message);
+        }
+    }
+
+    private static void Put<T>(ConcurrentDictionary<ulong, T> table, ulong replica, T value)
+    {
+        if (!table.ContainsKey(replica) && table.Count >= MaxRemembered)
+            table.Clear();
+        table[replica] = value;
+    }
+
+    private ChannelWriter<RaftMessage> QueueOf(NodeId node)
+    {
+        if (_queues.TryGetValue(node, out var known))
+            return known;
+        foreach (var gone in _queues.Keys.Where(id => peers.View.Find(id) is null).ToList())
+        {
+            _queues[gone].Complete();
+            _queues.Remove(gone);
+        }
+        var queue = Channel.CreateBounded<RaftMessage>(new BoundedChannelOptions(MaxQueued) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
+        _ = DeliverAsync(node, queue.Reader);
+        return _queues[node] = queue.Writer;
+    }
+
+    private async Task DeliverAsync(NodeId node, ChannelReader<RaftMessage> queue)
+    {
+        while (await queue.WaitToReadAsync(stopping))
+        {
+            var batch = new RaftBatch { Flock = peers.Flock, Store = births.Birth!.Store };
+            for (var bytes = 0; bytes < BatchBytes && queue.TryRead(out var message); bytes += message.CalculateSize())
+                batch.Messages.Add(message);
+            if (peers.View.Find(node) is not { } member)
+                continue;
+            try
+            {
+                var receipt = await peers.CallAsync(member, (client, call) => client.DeliverAsync(batch, call), DeliveryLimit, stopping);
+                foreach (var message in batch.Messages.Where(message => receipt.HasReplica && message.To != receipt.Replica && !IsLost(message.To)))
+                {
+                    Put(_lost, message.To, true);
+                    changed.Raise();
+                }
+                if (receipt.HasReplica)
+                    _lost.TryRemove(receipt.Replica, out _);
+            }
+            catch (RpcException)
+            {
+                // Raft treats this as lost messages.
+            }
+        }
+    }
+}
