@@ -57,6 +57,9 @@ internal static class CruxCommand
             AuditCommand.Create(terminal, options),
             TrustCommand.Create(terminal, options),
             SecretCommand.Create(terminal, options),
+            Files.PublishCommand.Create(terminal, options),
+            Files.MusterCommand.Create(terminal, options),
+            Files.FilesCommand.Create(terminal, options),
             SimCommand.Create(terminal, options),
             CompletionCommand.Create(terminal, options),
         };

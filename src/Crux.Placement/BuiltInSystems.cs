@@ -8,5 +8,6 @@ public static class BuiltInSystems
     /// <summary>The systems, each after those that it uses.</summary>
     public static IReadOnlyList<SystemEntry> List { get; } =
     [
+        new("pastiche", context => new Pastiche.PasticheSystem(context)),
     ];
 }

@@ -1,0 +1,4 @@
+namespace Crux.Cli.Files;
+
+/// <summary>The answer of <c>crux muster</c>.</summary>
+internal sealed record MusterJson(IReadOnlyList<MusterRecordJson> Records);

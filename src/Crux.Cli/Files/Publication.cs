@@ -1,0 +1,8 @@
+using Crux.Placement.Muster;
+
+namespace Crux.Cli.Files;
+
+/// <summary>The result of publishing.</summary>
+/// <param name="Created">False if the same program was published under this name before.</param>
+/// <param name="Holders">The names of the nodes that have the archive on disk.</param>
+internal sealed record Publication(MusterRecord Record, bool Created, IReadOnlyList<string> Holders);

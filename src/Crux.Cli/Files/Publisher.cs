@@ -1,0 +1,95 @@
+using Crux.Cli.Text;
+using Crux.Machines.Flock.Authority;
+using Crux.Node.Security;
+using Crux.Node.Systems;
+using Crux.Pastiche.Archives;
+using Crux.Placement.Muster;
+using Google.Protobuf;
+
+namespace Crux.Cli.Files;
+
+/// <summary>Publishes a program: packs it, puts the archive into pastiche, and signs its muster record.</summary>
+/// <remarks>It can outlast <see cref="NodeConnection.Deadline"/>, so later calls on the connection need a deadline of their own.</remarks>
+internal static class Publisher
+{
+    /// <summary>Publishes <paramref name="path"/>, or confirms that the same program has this name already. Progress goes to stderr.</summary>
+    /// <exception cref="Failure">It can't be published; the message says what to do.</exception>
+    public static async Task<MusterRecord> PublishAsync(
+        CommandRun run, NodeConnection node, string keyPath, string path, InstanceName instance, string? exec, string? function, CancellationToken cancellationToken) =>
+        (await RunAsync(run, node, keyPath, path, instance, exec, function, cancellationToken)).Record;
+
+    /// <summary>The same as <see cref="PublishAsync"/>, with what happened.</summary>
+    public static async Task<Publication> RunAsync(
+        CommandRun run, NodeConnection node, string keyPath, string path, InstanceName instance, string? exec, string? function, CancellationToken cancellationToken)
+    {
+        if (!Path.Exists(path))
+            throw new Failure(ExitCode.Refused, $"There is nothing at {path}. Name a program, its directory or its tar(.gz) archive.");
+        using var key = OperatorOrders.Read(keyPath);
+        var flock = (await node.GetAuthorityAsync(cancellationToken)).Reply;
+        DemandRole(flock, key, keyPath);
+        var existing = (await MusterLookup.ListAsync(node, new ListMusterRequest { Instance = instance.ToString() }, cancellationToken)).FirstOrDefault().Record;
+
+        using var progress = new ProgressLine(run.Terminal);
+        var (entryPoint, packed) = await PackAsync(path, keyPath, instance, exec, function, progress, cancellationToken);
+        using var upload = packed;
+        var record = new MusterRecord
+        {
+            Horde = flock.Flock,
+            Api = instance.Api,
+            Instance = instance.ToString(),
+            Filename = Path.GetFileName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(path))),
+            Function = entryPoint.Function,
+            PublishedUnixMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
+            Checksum = upload.Checksum.ToString(),
+            SizeBytes = upload.SizeBytes,
+            Exec = entryPoint.Exec,
+            SelfRegistering = entryPoint.SelfRegistering,
+        };
+        if (existing is not null && MusterRules.FindConflict(existing, record) is { } conflict)
+            throw new Failure(ExitCode.Refused, conflict);
+
+        var holders = await upload.SendAsync(run, node, progress, cancellationToken);
+        var document = SignedDocument.Sign(key, MusterRules.Kind, $"{flock.Bloc}/{flock.Flock}", record.ToByteArray());
+        var reply = await new MusterDesk.MusterDeskClient(node.Invoker).PublishAsync(
+            new PublishRequest { Document = ByteString.CopyFrom(document) }, MusterLookup.Within(node, cancellationToken));
+        return new Publication(record, reply.Created, holders);
+    }
+
+    // The node decides. This only saves an upload that would end in a refusal.
+    private static void DemandRole(Protos.GetAuthorityReply flock, OperatorKey key, string keyPath)
+    {
+        if (!flock.OperatorKey.Span.SequenceEqual(key.PublicKey) && OperatorOrders.RosterOf(flock).Find(OperatorRoster.KeyOf(key.PublicKey)) is not { Role: >= OperatorRole.Operate })
+            throw new Failure(ExitCode.Refused, $"Publishing needs an operator of {flock.Bloc}/{flock.Flock} with the role operate, and {keyPath} is not the key of one. See 'crux operator list'.");
+    }
+
+    private static async Task<(EntryPoint, Upload)> PackAsync(
+        string path, string keyPath, InstanceName instance, string? exec, string? function, ProgressLine progress, CancellationToken cancellationToken)
+    {
+        try
+        {
+            using var tree = await WithProgressAsync(Task.Run(() => ArtifactTree.Open(path, ArchiveLimits.Default, cancellationToken), cancellationToken), $"Reading {path}", progress);
+            if (tree.Entries.Any(entry => entry.Source == Path.GetFullPath(keyPath)))
+                throw new Failure(ExitCode.Refused, $"{path} contains the operator key {keyPath}, which every node could then read. Move the key out, or publish a subdirectory.");
+            var entryPoint = new EntryPointFinder(tree, path).Find(instance, exec, function);
+            var packing = $"Packing {Words.Bytes((ulong)tree.Entries.Sum(entry => entry.SizeBytes))}";
+            async Task<bool> WriteAsync(Stream tar)
+            {
+                await ArtifactArchive.PackAsync(tree.Entries, tar, cancellationToken);
+                return true;
+            }
+            return (entryPoint, await Upload.OfOutputAsync(tar => WithProgressAsync(WriteAsync(tar), packing, progress), progress, cancellationToken));
+        }
+        catch (Exception problem) when (problem is InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            throw new Failure(ExitCode.Refused, $"{path} can't be published. {problem.Message}");
+        }
+    }
+
+    private static async Task<T> WithProgressAsync<T>(Task<T> work, string text, ProgressLine progress)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+        while (await Task.WhenAny(work, timer.WaitForNextTickAsync().AsTask()) != work)
+            progress.Show(text);
+        return await work;
+    }
+}

@@ -1,0 +1,4 @@
+namespace Crux.Cli.Files;
+
+/// <summary>The answer of <c>crux files put</c>.</summary>
+internal sealed record PutJson(string Checksum, long SizeBytes, IReadOnlyList<string> Holders);

@@ -1,0 +1,140 @@
+using System.Security.Cryptography;
+using Crux.Pastiche;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Crux.Cli.Files;
+
+/// <summary>Local bytes with their checksum, ready to be put into pastiche.</summary>
+internal sealed class Upload : IDisposable
+{
+    private readonly FileStream _content;
+
+    private Upload(FileStream content, Checksum sum) => (_content, Checksum, SizeBytes) = (content, sum, content.Position);
+
+    public Checksum Checksum { get; }
+
+    public long SizeBytes { get; }
+
+    /// <summary>A file as it is. A pipe is copied to a temporary file first, because the checksum is sent before the content.</summary>
+    public static async Task<Upload> OfFileAsync(string path, ProgressLine progress, CancellationToken cancellationToken)
+    {
+        if (Directory.Exists(path))
+            throw new Failure(ExitCode.Usage, $"{path} is a directory. Name a file, or use 'crux publish' for a program.");
+        FileStream file;
+        try
+        {
+            file = File.OpenRead(path);
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            throw new Failure(ExitCode.Refused, Path.Exists(path) ? $"{path} can't be read: {problem.Message}" : $"There is no file at {path}.");
+        }
+        if (file.CanSeek)
+            return await HashAsync(file, progress, cancellationToken);
+        await using (file)
+            return await OfOutputAsync(spool => file.CopyToAsync(spool, cancellationToken), progress, cancellationToken);
+    }
+
+    /// <summary>What <paramref name="write"/> writes, kept in a temporary file.</summary>
+    public static async Task<Upload> OfOutputAsync(Func<Stream, Task> write, ProgressLine progress, CancellationToken cancellationToken)
+    {
+        var path = Path.GetTempFileName();
+        var spool = new FileStream(path, FileMode.Open, FileAccess.ReadWrite);
+        // Without a name it disappears with the process, however that ends.
+        File.Delete(path);
+        try
+        {
+            await write(spool);
+            spool.Position = 0;
+        }
+        catch
+        {
+            await spool.DisposeAsync();
+            throw;
+        }
+        return await HashAsync(spool, progress, cancellationToken);
+    }
+
+    /// <summary>Sends the bytes unless the node has them, and returns when enough nodes have them on disk.</summary>
+    /// <returns>The names of those nodes.</returns>
+    public Task<IReadOnlyList<string>> SendAsync(CommandRun run, NodeConnection node, ProgressLine progress, CancellationToken cancellationToken) =>
+        StallGuard.RunAsync<IReadOnlyList<string>>(run, async (moved, token) =>
+        {
+            using var call = new FileDesk.FileDeskClient(node.Invoker).Put(cancellationToken: token);
+            await TryWriteAsync(call, new PutRequest { Header = new HeldFile { Checksum = Checksum.ToString(), SizeBytes = SizeBytes } });
+            if (await call.ResponseStream.MoveNext(token) && call.ResponseStream.Current.SendContent)
+                await SendContentAsync(call, progress, moved, token);
+            await call.RequestStream.CompleteAsync();
+            var last = new PutReply();
+            await foreach (var reply in call.ResponseStream.ReadAllAsync(token))
+            {
+                moved();
+                last = reply;
+                progress.Show($"Copying to other nodes; held by {string.Join(", ", reply.Holders)}");
+            }
+            progress.Dispose();
+            if (last.Warning.Length > 0)
+                Warn(run, last.Warning);
+            return [.. last.Holders.Order(Text.NaturalOrder.Instance)];
+        }, cancellationToken);
+
+    public void Dispose() => _content.Dispose();
+
+    // Scripts take the checksum from stdout, so it carries nothing else.
+    private static void Warn(CommandRun run, string warning)
+    {
+        if (run.IsJson)
+            run.Warn(warning);
+        else
+            Text.Paragraph.Write(run.Terminal.Error, run.Terminal, new Text.Cell("!", Text.Tone.Warn), warning);
+    }
+
+    private static async Task<Upload> HashAsync(FileStream content, ProgressLine progress, CancellationToken cancellationToken)
+    {
+        try
+        {
+            using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+            var (buffer, totalBytes) = (new byte[PasticheLimits.ChunkBytes], content.Length);
+            while (await content.ReadAsync(buffer, cancellationToken) is > 0 and var read)
+            {
+                if (Math.Max(totalBytes, content.Position) > PasticheLimits.MaxFileBytes)
+                    throw new Failure(ExitCode.Refused, $"The file is larger than {PasticheLimits.MaxFileBytes >> 30} GiB, which is the limit. Split it.");
+                hash.AppendData(buffer, 0, read);
+                progress.Show("Reading", content.Position, totalBytes);
+            }
+            return new Upload(content, Checksum.FromHash(hash.GetHashAndReset()));
+        }
+        catch
+        {
+            await content.DisposeAsync();
+            throw;
+        }
+    }
+
+    // A write fails when the node has ended the call. The reason is in the replies, which are read next.
+    private static async Task<bool> TryWriteAsync(AsyncDuplexStreamingCall<PutRequest, PutReply> call, PutRequest part)
+    {
+        try
+        {
+            await call.RequestStream.WriteAsync(part);
+            return true;
+        }
+        catch (Exception problem) when (problem is RpcException or IOException or InvalidOperationException)
+        {
+            return false;
+        }
+    }
+
+    private async Task SendContentAsync(AsyncDuplexStreamingCall<PutRequest, PutReply> call, ProgressLine progress, Action moved, CancellationToken cancellationToken)
+    {
+        var buffer = new byte[PasticheLimits.ChunkBytes];
+        _content.Position = 0;
+        while (await _content.ReadAsync(buffer, cancellationToken) is > 0 and var read
+            && await TryWriteAsync(call, new PutRequest { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, read)) }))
+        {
+            moved();
+            progress.Show("Uploading", _content.Position, SizeBytes);
+        }
+    }
+}

@@ -1,0 +1,29 @@
+using Grpc.Core;
+
+namespace Crux.Pastiche;
+
+/// <summary>Converts between failures and gRPC statuses.</summary>
+internal static class PasticheFault
+{
+    /// <summary>Reads the checksum of a request.</summary>
+    public static Checksum Parse(string text) => Checksum.TryParse(text, out var sum, out var problem) ? sum : throw Invalid(problem);
+
+    public static RpcException Invalid(string message) => new(new Status(StatusCode.InvalidArgument, message));
+
+    public static RpcException Refused(string message) => new(new Status(StatusCode.FailedPrecondition, message));
+
+    /// <summary>Whether a call to a peer failed. A channel is disposed when its node leaves the view.</summary>
+    public static bool IsCallFailure(Exception problem) => problem is RpcException or ObjectDisposedException or OperationCanceledException;
+
+    /// <summary>Whether the peer itself gave a reason, so that trying again at once is of no use.</summary>
+    public static bool IsAnswer(Exception problem) =>
+        problem is RpcException { StatusCode: StatusCode.FailedPrecondition or StatusCode.NotFound or StatusCode.DataLoss or StatusCode.Unimplemented };
+
+    /// <summary>Why a call to a peer failed, as a sentence.</summary>
+    public static string Explain(Exception problem) => problem switch
+    {
+        RpcException { StatusCode: StatusCode.Unimplemented } => "Its fulcrum is too old to hold files.",
+        RpcException answer when IsAnswer(answer) => answer.Status.Detail,
+        _ => "It did not answer.",
+    };
+}

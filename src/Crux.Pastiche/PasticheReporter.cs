@@ -1,0 +1,30 @@
+using Microsoft.Extensions.Logging;
+
+namespace Crux.Pastiche;
+
+/// <summary>The log lines of pastiche. Event ids 6200 to 6249.</summary>
+internal sealed partial class PasticheReporter(ILogger logger)
+{
+    public const string Category = "Crux.Pastiche";
+
+    [LoggerMessage(EventId = 6200, Level = LogLevel.Information, Message = "Stored {Checksum}, {SizeBytes} bytes.")]
+    public partial void Stored(Checksum checksum, long sizeBytes);
+
+    [LoggerMessage(EventId = 6201, Level = LogLevel.Warning, Message = "The cached copy of {Checksum} was damaged and is deleted. Check this node's disk.")]
+    public partial void Damaged(Checksum checksum);
+
+    [LoggerMessage(EventId = 6202, Level = LogLevel.Warning, Message = "Node {Node} did not deliver {Checksum}: {Reason}")]
+    public partial void SourceFailed(string node, Checksum checksum, string reason);
+
+    [LoggerMessage(EventId = 6203, Level = LogLevel.Warning, Message = "{Checksum} was not stored. {Reason}")]
+    public partial void NotStored(Checksum checksum, string reason);
+
+    [LoggerMessage(EventId = 6204, Level = LogLevel.Information, Message = "{Checksum} had too few copies, and now has {Copies}.")]
+    public partial void Repaired(Checksum checksum, int copies);
+
+    [LoggerMessage(EventId = 6205, Level = LogLevel.Warning, Message = "{Checksum} has too few copies; the leader will try again. {Reason}")]
+    public partial void NotRepaired(Checksum checksum, string reason);
+
+    [LoggerMessage(EventId = 6206, Level = LogLevel.Error, Message = "The cache in {Directory} can't be read: {Reason}")]
+    public partial void Unreadable(string directory, string reason);
+}

@@ -1,0 +1,27 @@
+using Crux.Node.Systems;
+using Crux.Pastiche;
+using Crux.Store;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
+
+namespace Crux.Placement.Muster;
+
+/// <summary>Muster on one node. It has no state of its own: the records are in group info, and the archives in pastiche.</summary>
+public sealed class MusterSystem(NodeContext context) : INodeSystem
+{
+    private readonly MusterStore _store = new(context.Get<IGroupInfo>(), context.Get<PasticheSystem>(), context);
+
+    /// <inheritdoc/>
+    public IReadOnlyList<ServiceDescriptor> OperatorServices => [MusterDesk.Descriptor];
+
+    /// <inheritdoc/>
+    public void AddServices(IServiceCollection services) => services.AddSingleton(new MusterDeskService(_store));
+
+    /// <inheritdoc/>
+    public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<MusterDeskService>();
+
+    /// <inheritdoc/>
+    public Task RunAsync(CancellationToken stopping) => Task.Delay(Timeout.InfiniteTimeSpan, stopping);
+}
