@@ -1,0 +1,36 @@
+using Crux.Khan.Model;
+using Crux.Khan.Syntax;
+
+namespace Crux.Khan;
+
+/// <summary>A list of services that should run, or the mistakes in its text.</summary>
+/// <param name="Services">Ordered by name. Empty if there are errors.</param>
+/// <param name="Errors">In the order of the text.</param>
+public sealed record KhanList(IReadOnlyList<Service> Services, IReadOnlyList<KhanError> Errors)
+{
+    /// <summary>The most services in one list.</summary>
+    public const int MaxServices = 1_000;
+
+    /// <summary>The most instances of one service.</summary>
+    public const int MaxCount = 100_000;
+
+    /// <summary>How deep parentheses, operators and named sets may nest.</summary>
+    public const int MaxNesting = 32;
+
+    /// <summary>Reading stops after this many errors.</summary>
+    public const int MaxErrors = 50;
+
+    /// <summary>Parses and checks a list. Never throws for bad text.</summary>
+    public static KhanList Read(string text)
+    {
+        if (text.Length > KhanText.MaxBytes)
+            return new([], [new KhanError(1, 1, 1, $"The list is larger than {KhanText.MaxBytes / 1024} KiB.", "Split it into several lists.")]);
+        var tokens = new TokenReader(Lexer.Split(KhanText.Normalize(text)));
+        var names = new NamedSets();
+        var services = new StatementParser(tokens, names).ReadAll();
+        ListChecker.Check(services, names, tokens);
+        return tokens.Errors.Count > 0
+            ? new([], [.. tokens.Errors.OrderBy(error => error.Line).ThenBy(error => error.Column)])
+            : new([.. services.Select(it => it.Service).OrderBy(service => service.Name, StringComparer.Ordinal)], []);
+    }
+}

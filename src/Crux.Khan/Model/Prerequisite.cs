@@ -1,0 +1,8 @@
+namespace Crux.Khan.Model;
+
+/// <summary>One item of <c>after</c>: a number or a percentage of another service's instances.</summary>
+public sealed record Prerequisite(string Service, int Amount, bool IsPercent)
+{
+    /// <summary>How many must be serving, of a service that should have <paramref name="wanted"/>. At least one.</summary>
+    public int Needed(int wanted) => Math.Max(1, IsPercent ? ((wanted * Amount) + 99) / 100 : Amount);
+}

@@ -1,0 +1,41 @@
+namespace Crux.Khan.Model;
+
+/// <summary>What a statement's block says about the program. Zero, null and empty mean that it says nothing.</summary>
+public sealed record ProgramSettings
+{
+    /// <summary>An absolute path, or a path inside the published artifact.</summary>
+    public string? Executable { get; init; }
+
+    /// <summary>The program's arguments.</summary>
+    public IReadOnlyList<TemplateText> Arguments { get; init; } = [];
+
+    /// <summary>Named ports; the number 0 lets the node choose.</summary>
+    public IReadOnlyList<(string Name, int Number)> Ports { get; init; } = [];
+
+    /// <summary>The health check.</summary>
+    public HealthCheck? Check { get; init; }
+
+    /// <summary>Environment variables.</summary>
+    public IReadOnlyList<(string Name, TemplateText Value)> Environment { get; init; } = [];
+
+    /// <summary>In thousandths of a core.</summary>
+    public int CpuMillis { get; init; }
+
+    /// <summary>The memory limit.</summary>
+    public long MemoryBytes { get; init; }
+
+    /// <summary>When a process that exits is started again.</summary>
+    public RestartRule Restart { get; init; }
+
+    /// <summary>The time from SIGTERM to SIGKILL.</summary>
+    public TimeSpan StopWithin { get; init; }
+
+    /// <summary>Whether two instances must never run at once.</summary>
+    public bool IsExclusive { get; init; }
+
+    /// <summary>Whether the program is installed on the machines, so that nothing needs to be published.</summary>
+    public bool IsInstalled => Executable is ['/', ..];
+
+    /// <summary>The port numbers that the statement fixes.</summary>
+    public IEnumerable<int> FixedPorts => Ports.Select(port => port.Number).Where(number => number > 0);
+}

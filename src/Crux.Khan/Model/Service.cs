@@ -1,0 +1,63 @@
+namespace Crux.Khan.Model;
+
+/// <summary>One <c>run</c> statement: what should run, how many times, and where.</summary>
+public sealed record Service
+{
+    /// <summary>The api, such as <c>ntp2</c>. A flock has one service of each name.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>The instance, if the statement names a version.</summary>
+    public InstanceName? Instance { get; init; }
+
+    /// <summary>The line on which the statement starts.</summary>
+    public int Line { get; init; }
+
+    /// <summary>The column of its name.</summary>
+    public int Column { get; init; }
+
+    /// <summary>The statement with standard spacing and no comments, one entry for each line.</summary>
+    public IReadOnlyList<string> Lines { get; init; } = [];
+
+    /// <summary>How many; not used with <see cref="On"/>.</summary>
+    public Count Count { get; init; } = new Count.Number(1);
+
+    /// <summary>The lower bound of the count.</summary>
+    public int Min { get; init; }
+
+    /// <summary>The upper bound of the count.</summary>
+    public int Max { get; init; } = KhanList.MaxCount;
+
+    /// <summary>If set, one instance runs on each node of it.</summary>
+    public NodeSet? On { get; init; }
+
+    /// <summary>Sets that a node must be in.</summary>
+    public IReadOnlyList<NodeSet> Where { get; init; } = [];
+
+    /// <summary>Attributes whose value no two instances may share; <c>node</c> is the node itself.</summary>
+    public IReadOnlyList<string> Apart { get; init; } = [];
+
+    /// <summary>What makes one allowed node better than another.</summary>
+    public IReadOnlyList<Preference> Preferences { get; init; } = [];
+
+    /// <summary>What must be serving before an instance starts.</summary>
+    public IReadOnlyList<Prerequisite> After { get; init; } = [];
+
+    /// <summary>The statement's block.</summary>
+    public ProgramSettings Program { get; init; } = new();
+
+    /// <summary>The services whose placement this one's depends on.</summary>
+    public IReadOnlyList<string> PlacedAfter()
+    {
+        var names = new SortedSet<string>(Preferences.Select(preference => preference.Near).OfType<string>(), StringComparer.Ordinal);
+        var seen = new HashSet<NodeSet>(ReferenceEqualityComparer.Instance);
+        var open = new Stack<NodeSet>(Where.Concat(Count.Sets).Concat(Preferences.Select(preference => preference.Set).Append(On).OfType<NodeSet>()));
+        while (open.TryPop(out var set))
+        {
+            if (set is NodeSet.NodesOf other)
+                names.Add(other.Service);
+            foreach (var part in set.Parts.Where(seen.Add))
+                open.Push(part);
+        }
+        return [.. names];
+    }
+}

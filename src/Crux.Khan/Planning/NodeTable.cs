@@ -1,0 +1,63 @@
+using Crux.Khan.Model;
+
+namespace Crux.Khan.Planning;
+
+/// <summary>The nodes of one plan, numbered in the order of their names, and what is reserved on each.</summary>
+internal sealed class NodeTable
+{
+    private readonly PlanNode[] _nodes;
+    private readonly Dictionary<NodeId, int> _indexes;
+    private readonly long[] _cpuMillis;
+    private readonly long[] _memoryBytes;
+    private readonly Dictionary<(int Node, int Port), int> _ports = [];
+
+    public NodeTable(IReadOnlyList<PlanNode> nodes)
+    {
+        _nodes = [.. nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id)];
+        _indexes = _nodes.Index().ToDictionary(it => it.Item.Id, it => it.Index);
+        (_cpuMillis, _memoryBytes, Load) = (new long[Count], new long[Count], new int[Count]);
+        var racks = _nodes.Select(node => node.Rack).Distinct().Index().ToDictionary(it => it.Item, it => it.Index);
+        (RackOf, RackCount) = ([.. _nodes.Select(node => racks[node.Rack])], racks.Count);
+    }
+
+    public int Count => _nodes.Length;
+
+    public int RackCount { get; }
+
+    /// <summary>The number of each node's rack. Nodes without a rack share one.</summary>
+    public int[] RackOf { get; }
+
+    /// <summary>How many instances each node has, of all services.</summary>
+    public int[] Load { get; }
+
+    public PlanNode this[int node] => _nodes[node];
+
+    public bool Has(NodeId id) => _indexes.ContainsKey(id);
+
+    public int IndexOf(NodeId id) => _indexes[id];
+
+    /// <summary>Reserves what one instance needs, or with a <paramref name="sign"/> of -1 releases it.</summary>
+    public void Reserve(int node, ProgramSettings program, int sign)
+    {
+        Load[node] += sign;
+        _cpuMillis[node] += sign * program.CpuMillis;
+        _memoryBytes[node] += sign * program.MemoryBytes;
+        foreach (var port in program.FixedPorts)
+            _ports[(node, port)] = _ports.GetValueOrDefault((node, port)) + sign;
+    }
+
+    /// <summary>What a node lacks for one more instance; null if it fits.</summary>
+    public string? FindShortage(int node, ProgramSettings program)
+    {
+        if (program.CpuMillis > 0 && _cpuMillis[node] + program.CpuMillis > _nodes[node].CpuMillis)
+            return "not enough free cpu";
+        if (program.MemoryBytes > 0 && _memoryBytes[node] + program.MemoryBytes > _nodes[node].MemoryBytes)
+            return "not enough free memory";
+        foreach (var port in program.FixedPorts)
+        {
+            if (_ports.GetValueOrDefault((node, port)) > 0)
+                return $"port {port} is taken";
+        }
+        return null;
+    }
+}

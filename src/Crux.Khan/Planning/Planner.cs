@@ -1,0 +1,38 @@
+using Crux.Khan.Model;
+
+namespace Crux.Khan.Planning;
+
+/// <summary>Decides on which node each instance should run. The same input gives the same plan, and an instance stays where it is for as long as its rules allow.</summary>
+public static class Planner
+{
+    /// <summary>One plan for each service, each after those that it depends on.</summary>
+    public static IReadOnlyList<ServicePlan> Plan(PlanInput input)
+    {
+        var nodes = new NodeTable(input.Nodes);
+        var sets = new SetEvaluator(nodes);
+        var present = input.Present.Where(slot => nodes.Has(slot.Node)).ToLookup(slot => slot.Service);
+        var refusals = input.Refusals.Where(refusal => nodes.Has(refusal.Node)).ToLookup(refusal => refusal.Service, refusal => (nodes.IndexOf(refusal.Node), refusal.Reason));
+        var services = ServiceOrder.ForPlanning(input.Services);
+
+        // What runs reserves its resources first, so that a new service can't push out one that comes later in the order.
+        foreach (var service in services)
+            Reserve(service, 1);
+        var plans = new List<ServicePlan>(services.Count);
+        var movesLeft = input.MaxRebalanceMoves;
+        foreach (var service in services)
+        {
+            Reserve(service, -1);
+            var plan = new ServicePlanner(service, nodes, sets, refusals[service.Name]).Plan(present[service.Name], movesLeft);
+            movesLeft -= plan.Rebalanced;
+            sets.Remember(plan);
+            plans.Add(plan);
+        }
+        return plans;
+
+        void Reserve(Service service, int sign)
+        {
+            foreach (var slot in present[service.Name].DistinctBy(slot => slot.Index))
+                nodes.Reserve(nodes.IndexOf(slot.Node), service.Program, sign);
+        }
+    }
+}

@@ -1,0 +1,14 @@
+using Crux.Khan.Model;
+
+namespace Crux.Khan.Planning;
+
+/// <summary>Where one service's instances should be, and why not elsewhere.</summary>
+/// <param name="Wanted">How many instances the statement asks for, with today's nodes.</param>
+/// <param name="Slots">Those that have a node, by index.</param>
+/// <param name="Rules">How many nodes each rule removed, in the order in which they apply.</param>
+/// <param name="Rebalanced">How many of the slots were moved by rebalancing.</param>
+public sealed record ServicePlan(Service Service, int Wanted, IReadOnlyList<Slot> Slots, IReadOnlyList<(string Rule, int Removed)> Rules, int Rebalanced)
+{
+    /// <summary>How many instances no node can take.</summary>
+    public int Unplaced => Wanted - Slots.Count;
+}

@@ -1,0 +1,172 @@
+using System.Globalization;
+using Crux.Khan.Model;
+
+namespace Crux.Khan.Syntax;
+
+/// <summary>Reads one <c>{ … }</c> block.</summary>
+internal sealed class BlockParser(TokenReader tokens)
+{
+    private const int MaxPorts = 16, MaxVariables = 256, MaxCores = 1_024;
+    private const long MinMemoryBytes = 4 << 20;
+    private const string ExecExample = "exec \"/usr/bin/python3\" \"-m\" \"http.server\" \"${port.http}\"";
+
+    public static readonly string[] Settings = ["exec", "args", "port", "check", "env", "cpu", "memory", "restart", "stop", "exclusive"];
+
+    private static readonly string[] LaterSettings = ["image", "volume", "file", "uses", "on", "envoy", "retry", "update", "deadline", "follow"];
+    private static readonly string[] CheckKinds = ["http", "tcp", "grpc", "exec"];
+
+    private readonly ValueParser _values = new(tokens);
+    private readonly HashSet<string> _seen = [];
+    private readonly List<string> _portNames = [];
+    private ProgramSettings _program = new();
+
+    /// <param name="isChecked">False skips the block of a statement that was refused as a whole.</param>
+    public ProgramSettings Read(bool isChecked)
+    {
+        var open = tokens.Take();
+        if (!isChecked && tokens.Errors.Count == 0)
+            tokens.Report(open, "Only a 'run' statement has a block.", "Remove the block, or put a 'run' line before it.");
+        for (tokens.SkipLineEnds(); !tokens.TryTake("}"); tokens.SkipLineEnds())
+        {
+            if (tokens.IsDone || tokens.Next.Is("run") || tokens.Next.Is("let"))
+            {
+                tokens.Report(open, "This block is not closed.", "Add a line with } after its last setting.");
+                break;
+            }
+            if (!isChecked || (!tokens.ReadLine(Setting) && tokens.Next.Is("{")))
+                tokens.Take();
+        }
+        foreach (var use in _values.PortUses.Where(use => !_portNames.Contains(use.Text)))
+        {
+            var meant = Spelling.Closest(use.Text, _portNames);
+            tokens.Report(use, $"The block declares no port {use.Quoted}.", meant is null ? $"Add a line: port {use.Text}" : $"Did you mean '{meant}'?");
+        }
+        return _program;
+    }
+
+    private void Setting()
+    {
+        var word = tokens.Next;
+        if (LaterSettings.Any(word.Is))
+            throw TokenReader.NotSupported(word, word.Is("on") ? "'on change'" : word.Quoted);
+        var setting = Array.Find(Settings, word.Is) ?? throw tokens.Unexpected($"a setting ({string.Join(", ", Settings)}) or '}}'", "memory 128MiB", Settings);
+        if (!_seen.Add(setting) && setting is not ("port" or "env"))
+            throw new SyntaxException(word, $"The block already has {word.Quoted}.", "Remove one of the two lines.");
+        tokens.Take();
+        _program = setting switch
+        {
+            "exec" => WithArguments(word, _program with { Executable = Executable() }),
+            "args" => WithArguments(word, _program),
+            "port" => _program with { Ports = [.. _program.Ports, Port()] },
+            "check" => _program with { Check = Check() },
+            "env" => _program with { Environment = [.. _program.Environment, Variable()] },
+            "cpu" => _program with { CpuMillis = Cpu() },
+            "memory" => _program with { MemoryBytes = Memory() },
+            "restart" => _program with { Restart = Restart() },
+            "stop" => _program with { StopWithin = StopWithin() },
+            _ => _program with { IsExclusive = true },
+        };
+        if (!tokens.AtLineEnd && !tokens.Next.Is("}"))
+            throw new SyntaxException(tokens.Next, $"Expected the end of the line, found {tokens.Next.Quoted}.", "Put each setting on its own line, with no semicolon or comma.");
+    }
+
+    private ProgramSettings WithArguments(Token word, ProgramSettings program)
+    {
+        var arguments = _values.Templates(ExecExample);
+        if (arguments.Count > 0 && program.Arguments.Count > 0)
+            throw new SyntaxException(word, "Both 'exec' and 'args' give arguments.", "Put them all on one of the two lines.");
+        return arguments.Count > 0 ? program with { Arguments = arguments } : program;
+    }
+
+    private string Executable()
+    {
+        var token = tokens.Next;
+        var path = _values.PlainString("the program's path in quotes", ExecExample);
+        if (path.Length == 0 || (path[0] != '/' && path.Split('/').Contains("..")))
+            throw new SyntaxException(token, $"{token.Quoted} can't be a program.", "Write an absolute path, or a path inside what was published.");
+        if (path.Contains(" -", StringComparison.Ordinal))
+            throw new SyntaxException(token, "No shell splits this string, so all of it would be taken as the program's path.", $"Quote each argument by itself: {ExecExample}");
+        return path;
+    }
+
+    private (string, int) Port()
+    {
+        const string Example = "port http, or for a fixed number: port http = 8080";
+        var name = tokens.Expect(TokenKind.Word, "a name for the port", Example);
+        if (name.Text.Length > NameRules.MaxLength || name.Text.Contains('.', StringComparison.Ordinal))
+            throw new SyntaxException(name, $"{name.Quoted} can't be the name of a port.", $"Use up to {NameRules.MaxLength} letters, digits, '-' and '_'.");
+        // Names that differ only so would share one CRUX_PORT_ variable.
+        if (_portNames.Exists(other => other.Replace('-', '_').Equals(name.Text.Replace('-', '_'), StringComparison.OrdinalIgnoreCase)))
+            throw new SyntaxException(name, $"The block already has a port {name.Quoted}.", "Rename or remove one of them.");
+        if (_portNames.Count == MaxPorts)
+            throw new SyntaxException(name, $"A service has at most {MaxPorts} ports.", "Remove some.");
+        _portNames.Add(name.Text);
+        var number = tokens.TryTake("=") || tokens.Next.Kind == TokenKind.Number ? _values.Whole(1, ushort.MaxValue, "a port number", Example) : 0;
+        if (_program.FixedPorts.Contains(number))
+            throw new SyntaxException(name, $"The block already uses port {number}.", "Give each port its own number.");
+        return (name.Text, number);
+    }
+
+    private HealthCheck Check()
+    {
+        const string Example = "check http \"/\" on http every 5s";
+        var kind = Array.Find(CheckKinds, tokens.TryTake) ?? throw tokens.Unexpected("'http', 'tcp', 'grpc' or 'exec'", Example, CheckKinds);
+        var check = new HealthCheck(kind, "", "", [], TimeSpan.Zero);
+        if (kind == "exec")
+        {
+            const string CommandExample = "check exec \"./ok.sh\"";
+            check = check with { Command = [_values.Template("a program in quotes", CommandExample), .. _values.Templates(CommandExample)] };
+        }
+        else
+        {
+            var pathToken = tokens.Next;
+            var path = kind != "http" ? "" : tokens.Next.Is("on") ? "/" : _values.PlainString("a path in quotes", Example);
+            if (kind == "http" && (path is not ['/', ..] || path.Any(c => c is <= ' ' or > '~')))
+                throw new SyntaxException(pathToken, $"{pathToken.Quoted} is not the path of a URL.", "Start it with /, and percent-encode spaces and characters outside ASCII.");
+            tokens.Expect("on", Example);
+            _values.PortUses.Add(tokens.Expect(TokenKind.Word, "the name of a port", Example));
+            check = check with { Path = path, Port = _values.PortUses[^1].Text };
+        }
+        return tokens.TryTake("every") ? check with { Period = _values.Duration(TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "from 100ms to 1h") } : check;
+    }
+
+    private (string, TemplateText) Variable()
+    {
+        const string Example = "env MODE = \"production\"";
+        var name = tokens.Expect(TokenKind.Word, "the name of a variable", Example);
+        if (_program.Environment.Any(variable => variable.Name == name.Text))
+            throw new SyntaxException(name, $"The block already sets {name.Quoted}.", "Remove one of the two lines.");
+        if (_program.Environment.Count == MaxVariables)
+            throw new SyntaxException(name, $"A service has at most {MaxVariables} environment variables.", "Remove some.");
+        tokens.Expect("=", Example);
+        return (name.Text, tokens.Next.Kind == TokenKind.Number ? new TemplateText([(tokens.Take().Text, false)]) : _values.Template("a value in quotes", Example));
+    }
+
+    private int Cpu()
+    {
+        var number = tokens.Expect(TokenKind.Number, "a number of cores", "cpu 0.5");
+        var (text, millisPerUnit) = number.Text.EndsWith('m') ? (number.Text[..^1], 1) : (number.Text, 1_000);
+        return double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var value) && value * millisPerUnit is >= 10 and <= MaxCores * 1_000
+            ? (int)Math.Round(value * millisPerUnit)
+            : throw new SyntaxException(number, $"{number.Quoted} can't be a number of cores.", $"Write one from 0.01 to {MaxCores} with a decimal point, such as 0.5, or thousandths, such as 500m.");
+    }
+
+    private long Memory()
+    {
+        var number = tokens.Next;
+        var bytes = _values.Size();
+        return bytes >= MinMemoryBytes ? bytes : throw new SyntaxException(number, "No program starts in so little memory.", "Give it at least 4MiB.");
+    }
+
+    private RestartRule Restart() =>
+        tokens.TryTake("always") ? RestartRule.Always
+        : tokens.TryTake("on-failure") ? RestartRule.OnFailure
+        : tokens.TryTake("never") ? RestartRule.Never
+        : throw tokens.Unexpected("'always', 'on-failure' or 'never'", "restart on-failure", "always", "on-failure", "never");
+
+    private TimeSpan StopWithin()
+    {
+        tokens.Expect("within", "stop within 30s");
+        return _values.Duration(TimeSpan.FromMilliseconds(1), TimeSpan.FromHours(1), "from 1ms to 1h");
+    }
+}

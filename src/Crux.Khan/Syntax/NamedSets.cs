@@ -1,0 +1,12 @@
+using Crux.Khan.Model;
+
+namespace Crux.Khan.Syntax;
+
+/// <summary>The <c>let</c> statements of a list, and the places that use them.</summary>
+internal sealed class NamedSets
+{
+    /// <summary>The set is null where the statement has an error.</summary>
+    public SortedDictionary<string, (Token Name, NodeSet? Set)> Definitions { get; } = new(StringComparer.Ordinal);
+
+    public List<(Token Name, NodeSet.Named Set)> Uses { get; } = [];
+}

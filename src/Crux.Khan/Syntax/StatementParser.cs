@@ -1,0 +1,156 @@
+using Crux.Khan.Model;
+
+namespace Crux.Khan.Syntax;
+
+/// <summary>Reads <c>let</c> and <c>run</c> statements. After an error it goes on with the next line.</summary>
+internal sealed class StatementParser(TokenReader tokens, NamedSets names)
+{
+    private const string RunExample = "run web1 x2 where cores >= 4 apart rack";
+    private const int DefaultWeight = 50, MaxWeight = 100;
+
+    private static readonly string[] Clauses = ["on", "where", "apart", "prefer", "near", "after", "min", "max"];
+
+    private readonly ValueParser _values = new(tokens);
+    private readonly ExpressionParser _expressions = new(tokens, names);
+
+    /// <summary>The <c>run</c> statements whose first line could be read, each with the token of its name.</summary>
+    public List<(Token Name, Service Service)> ReadAll()
+    {
+        var services = new List<(Token, Service)>();
+        for (tokens.SkipLineEnds(); !tokens.IsDone; tokens.SkipLineEnds())
+        {
+            var (start, first, name) = (tokens.Position, tokens.Next, tokens.AfterNext);
+            Service? service = null;
+            tokens.ReadLine(() => service = Statement());
+            tokens.SkipLineEnds();
+            var program = new ProgramSettings();
+            if (tokens.Next.Is("{"))
+                program = new BlockParser(tokens).Read(isChecked: first.Is("run"));
+            else if (tokens.Position == start || (tokens.Next.Is("}") && tokens.Next.Line == first.Line))
+                tokens.Take();
+            if (service is not null)
+                services.Add((name, service with { Program = program, Lines = tokens.LinesSince(start) }));
+        }
+        return services;
+    }
+
+    private Service? Statement()
+    {
+        if (tokens.TryTake("run"))
+            return Run();
+        if (tokens.Next.Is("once") || tokens.Next.Is("every"))
+            throw TokenReader.NotSupported(tokens.Next, $"A job ({tokens.Next.Quoted})");
+        if (BlockParser.Settings.Any(tokens.Next.Is))
+            throw new SyntaxException(tokens.Next, $"{tokens.Next.Quoted} belongs in the block of a 'run' statement.", "End that statement's line with {, and close the block with }.");
+        if (Clauses.Any(tokens.Next.Is))
+            throw new SyntaxException(tokens.Next, $"{tokens.Next.Quoted} can't start a line.", "Move it to the end of its 'run' line.");
+        if (!tokens.TryTake("let"))
+            throw tokens.Unexpected("'run' or 'let'", RunExample, "run", "let");
+        Let();
+        return null;
+    }
+
+    private void Let()
+    {
+        const string Example = "let edge = label(edge) and cores >= 4";
+        var name = tokens.Expect(TokenKind.Word, "a name for the set", Example);
+        if (ExpressionParser.Reserved.Any(name.Is))
+            throw new SyntaxException(name, $"{name.Quoted} is a keyword.", "Choose another name for the set.");
+        if (!names.Definitions.TryAdd(name.Text, (name, null)))
+            throw new SyntaxException(name, $"The set {name.Quoted} is already defined on line {names.Definitions[name.Text].Name.Line}.", "Rename or remove one of them.");
+        tokens.Expect("=", Example);
+        var set = _expressions.Set();
+        if (!tokens.AtLineEnd)
+            throw tokens.Unexpected("'and', 'or' or the end of the line", Example, "and", "or");
+        names.Definitions[name.Text] = (name, set);
+    }
+
+    private Service Run()
+    {
+        var name = tokens.Next;
+        var (api, instance) = _values.ServiceName(RunExample);
+        var service = new Service { Name = api, Instance = instance, Line = name.Line, Column = name.Column };
+        var seen = new HashSet<string>();
+        while (!tokens.AtLineEnd && !tokens.Next.Is("{"))
+        {
+            var word = tokens.Next;
+            var clause = IsCount(word) ? "x" : Array.Find(Clauses, word.Is)
+                ?? throw tokens.Unexpected("a count, a clause such as 'where', or '{'", RunExample, [.. Clauses, "and", "or"]);
+            if (!seen.Add(clause) && clause is "x" or "on" or "min" or "max")
+                throw new SyntaxException(word, $"The statement already has {(clause == "x" ? "a count" : word.Quoted)}.", "Remove one of them.");
+            if (seen.Contains("on") && seen.Overlaps(["x", "min", "max"]))
+                throw new SyntaxException(word, "'on' runs one instance on each node of its set, so it takes no count.", "For a count among certain nodes, write: x2 where SET");
+            service = Clause(service, clause);
+            if (service.Min > service.Max)
+                throw new SyntaxException(word, "'min' is larger than 'max'.", "Swap them, or remove one.");
+        }
+        return service;
+    }
+
+    private Service Clause(Service service, string clause)
+    {
+        // 'near' alone is short for 'prefer near'.
+        var word = clause == "near" ? tokens.Next : tokens.Take();
+        return clause switch
+        {
+            "x" => service with { Count = CountAfter(word) },
+            "min" => service with { Min = _values.Whole(0, KhanList.MaxCount, "a count", "x10% min 2") },
+            "max" => service with { Max = _values.Whole(0, KhanList.MaxCount, "a count", "x10% max 20") },
+            "on" => service with { On = _expressions.Set() },
+            "where" => service with { Where = [.. service.Where, .. Conjuncts(_expressions.Set())] },
+            "apart" => service with { Apart = [.. service.Apart.Union(Several(() => _expressions.Attribute("apart rack")))] },
+            "after" => service with { After = [.. service.After, .. Several(Prerequisite)] },
+            _ => service with { Preferences = [.. service.Preferences, .. Several(Preference)] },
+        };
+    }
+
+    // Apart, so that 'crux why' can tell how many nodes each one removed.
+    private static IEnumerable<NodeSet> Conjuncts(NodeSet set) => set is NodeSet.Intersection all ? all.Sets : [set];
+
+    private static bool IsCount(Token word) => word.Kind == TokenKind.Word && word.Text is ['x' or 'X'] or ['x' or 'X', (>= '0' and <= '9') or '-', ..];
+
+    private Count CountAfter(Token x)
+    {
+        if (x.Text.Length == 1 && tokens.TryTake("("))
+        {
+            var sum = _expressions.Sum();
+            tokens.Expect(")", "x(size(edge) - 1)");
+            return sum;
+        }
+        var number = x.Text.Length > 1 ? x with { Text = x.Text[1..], Column = x.Column + 1 } : tokens.Expect(TokenKind.Number, "a count", "x3, x10% or x(size(edge) - 1)");
+        return tokens.TryTake("%")
+            ? new Count.Percent(ValueParser.Whole(number, 0, 1_000, "a percentage"))
+            : new Count.Number(ValueParser.Whole(number, 0, KhanList.MaxCount, "a count"));
+    }
+
+    private Preference Preference()
+    {
+        const string Example = "prefer disk == \"nvme\" (50), near cache1 (20)";
+        var preference = tokens.TryTake("near") ? new Preference(null, _values.ServiceName(Example).Api, DefaultWeight) : new Preference(_expressions.Set(), null, DefaultWeight);
+        if (!tokens.TryTake("("))
+            return preference;
+        var weight = (tokens.TryTake("-") ? -1 : 1) * _values.Whole(1, MaxWeight, "a weight", Example);
+        tokens.Expect(")", Example);
+        return preference with { Weight = weight };
+    }
+
+    private Prerequisite Prerequisite()
+    {
+        const string Example = "after 2 of db3, 50% of cache1";
+        if (tokens.Next.Kind != TokenKind.Number)
+            return new Prerequisite(_values.ServiceName(Example).Api, 1, IsPercent: false);
+        var number = tokens.Take();
+        var isPercent = tokens.TryTake("%");
+        var amount = isPercent ? ValueParser.Whole(number, 1, 100, "a percentage") : ValueParser.Whole(number, 1, KhanList.MaxCount, "a count");
+        tokens.Expect("of", Example);
+        return new Prerequisite(_values.ServiceName(Example).Api, amount, isPercent);
+    }
+
+    private List<T> Several<T>(Func<T> read)
+    {
+        List<T> items = [read()];
+        while (tokens.TryTake(","))
+            items.Add(read());
+        return items;
+    }
+}

@@ -1,0 +1,145 @@
+using System.Globalization;
+using System.Text;
+using Crux.Khan.Model;
+
+namespace Crux.Khan.Syntax;
+
+/// <summary>Reads names, numbers, sizes, durations and strings.</summary>
+internal sealed class ValueParser(TokenReader tokens)
+{
+    private const long MaxSizeBytes = 1L << 50;
+
+    private static readonly string[] Variables = ["dir", "node.name", "node.address", "instance.index"];
+    private static readonly string[] LaterVariables = ["volume.", "manifest.", "secret."];
+    private static readonly string[] TimeUnits = ["ms", "s", "m", "h", "d"];
+
+    /// <summary>The ports that the strings read so far name, with their place.</summary>
+    public List<Token> PortUses { get; } = [];
+
+    /// <summary>An api, or an instance such as <c>ntp2_4</c>.</summary>
+    public (string Api, InstanceName? Instance) ServiceName(string example)
+    {
+        if (tokens.Next.Kind is not (TokenKind.Word or TokenKind.Number) || tokens.Next.Text.All(char.IsAsciiDigit))
+            throw tokens.Unexpected("the name of a service", example);
+        var name = tokens.Take();
+        if (InstanceName.TryParse(name.Text, out var instance, out _) ? !IsUsable(instance.Api) : !IsUsable(name.Text) || !InstanceName.TryParse($"{name.Text}_0", out _, out _))
+            throw new SyntaxException(name, $"{name.Quoted} can't be the name of a service.", $"Use {NameRules.InWords}, and not the prefix 'crux.'.");
+        return (instance?.Api ?? name.Text, instance);
+
+        static bool IsUsable(string api) => NameRules.Holds(api) && !api.StartsWith("crux.", StringComparison.Ordinal);
+    }
+
+    public int Whole(int min, int max, string what, string example) => Whole(tokens.Expect(TokenKind.Number, what, example), min, max, what);
+
+    public static int Whole(Token number, int min, int max, string what) =>
+        int.TryParse(number.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var value) && value >= min && value <= max
+            ? value
+            : throw new SyntaxException(number, $"{number.Quoted} can't be {what}.", $"Write a whole number from {min} to {max}.");
+
+    public TimeSpan Duration(TimeSpan min, TimeSpan max, string range)
+    {
+        var number = tokens.Expect(TokenKind.Number, "a duration", "30s");
+        var text = number.Text + (TimeUnits.Any(tokens.Next.Is) ? tokens.Take().Text : "");
+        if (!DurationText.TryParse(text, out var duration, out _))
+            throw new SyntaxException(number, $"{number.Quoted} is not a duration.", $"Write {DurationText.InWords}.");
+        return duration >= min && duration <= max ? duration : throw new SyntaxException(number, "This duration is out of range.", $"Write one {range}.");
+    }
+
+    /// <summary>A size with a unit, which may stand apart from its number.</summary>
+    public long Size()
+    {
+        var number = tokens.Expect(TokenKind.Number, "a size", "memory 128MiB");
+        return TryParseSize(number.Text + (tokens.Next.Kind == TokenKind.Word ? tokens.Take().Text : ""))
+            ?? throw new SyntaxException(number, $"{number.Quoted} is not a size.", "Write a number with a unit from K to T, such as 128MiB or 1.5GiB.");
+    }
+
+    /// <summary>K, Ki, KB and KiB all mean 1,024 bytes, as they do for Docker.</summary>
+    public static long? TryParseSize(string text)
+    {
+        var digits = text.TakeWhile(c => char.IsAsciiDigit(c) || c == '.').Count();
+        if (digits == text.Length || !double.TryParse(text.AsSpan(0, digits), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
+            return null;
+        var unit = text[digits..].ToUpperInvariant();
+        var power = "KMGT".IndexOf(unit[0], StringComparison.Ordinal) + 1;
+        var bytes = number * Math.Pow(1024, power);
+        return power > 0 && unit[1..] is "" or "I" or "B" or "IB" && bytes <= MaxSizeBytes ? (long)bytes : null;
+    }
+
+    /// <summary>A string without variables.</summary>
+    public string PlainString(string what, string example)
+    {
+        var token = tokens.Next;
+        var text = Template(what, example);
+        return text.Parts.Any(part => part.IsVariable)
+            ? throw new SyntaxException(token, "This string can't contain a variable.", "Write the text itself; $${ stands for a literal ${.")
+            : string.Concat(text.Parts.Select(part => part.Text));
+    }
+
+    /// <summary>All strings up to the end of the line, a brace, or the word <c>every</c>.</summary>
+    public List<TemplateText> Templates(string example)
+    {
+        var texts = new List<TemplateText>();
+        while (!tokens.AtLineEnd && !tokens.Next.Is("}") && !tokens.Next.Is("every"))
+            texts.Add(Template("an argument in quotes", example));
+        return texts;
+    }
+
+    public TemplateText Template(string what, string example)
+    {
+        var token = tokens.Expect(TokenKind.String, what, example);
+        var parts = new List<(string Text, bool IsVariable)>();
+        var literal = new StringBuilder();
+        var source = token.Text[..^1];
+        for (var at = 1; at < source.Length; at++)
+        {
+            var rest = source.AsSpan(at);
+            if (rest.StartsWith("$${", StringComparison.Ordinal))
+            {
+                literal.Append("${");
+                at += 2;
+            }
+            else if (rest.StartsWith("${", StringComparison.Ordinal))
+            {
+                var variable = Variable(token, at);
+                parts.AddRange([(literal.ToString(), false), (variable, true)]);
+                literal.Clear();
+                at += variable.Length + 2;
+            }
+            else
+            {
+                literal.Append(source[at] == '\\' ? Escaped(Part(token, at++, 2)) : source[at]);
+            }
+        }
+        parts.Add((literal.ToString(), false));
+        return new TemplateText(parts.FindAll(part => part.Text.Length > 0));
+    }
+
+    private string Variable(Token token, int at)
+    {
+        var end = token.Text.IndexOf('}', at);
+        if (end < 0)
+            throw new SyntaxException(Part(token, at, 2), "This variable has no closing brace.", "End it with }, or write $${ for a literal ${.");
+        var name = token.Text[(at + 2)..end];
+        var place = Part(token, at, end - at + 1);
+        if (name.StartsWith("port.", StringComparison.Ordinal))
+            PortUses.Add(Part(token, at + "${port.".Length, name.Length - "port.".Length));
+        else if (LaterVariables.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)))
+            throw TokenReader.NotSupported(place, place.Quoted);
+        else if (!Variables.Contains(name))
+            throw new SyntaxException(place, $"There is no variable {place.Quoted}.", Spelling.Closest(name, Variables) is { } meant
+                ? $"Did you mean '${{{meant}}}'?"
+                : $"The variables are port.NAME, {string.Join(", ", Variables)}. Write $${{ for a literal ${{.");
+        return name;
+    }
+
+    private static char Escaped(Token escape) => escape.Text[1] switch
+    {
+        'n' => '\n',
+        'r' => '\r',
+        't' => '\t',
+        '"' or '\\' => escape.Text[1],
+        _ => throw new SyntaxException(escape, $"{escape.Quoted} is not an escape.", "Write \\\\ for a backslash. The other escapes are \\\", \\n, \\r and \\t."),
+    };
+
+    private static Token Part(Token token, int at, int length) => new(TokenKind.Word, token.Text.Substring(at, length), token.Line, token.Column + at);
+}
