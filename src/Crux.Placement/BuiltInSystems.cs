@@ -1,4 +1,5 @@
 using Crux.Node.Systems;
+using Crux.Store;
 
 namespace Crux.Placement;
 
@@ -8,6 +9,7 @@ public static class BuiltInSystems
     /// <summary>The systems, each after those that it uses.</summary>
     public static IReadOnlyList<SystemEntry> List { get; } =
     [
+        new("info", context => new GroupInfoSystem(context)),
         new("pastiche", context => new Pastiche.PasticheSystem(context)),
     ];
 }
