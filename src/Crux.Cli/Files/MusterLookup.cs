@@ -29,7 +29,7 @@ internal static class MusterLookup
             return null;
         var (record, document, _) = found.MaxBy(it => InstanceName.Parse(it.Record.Instance));
         var flock = scrutiny.Claimed.Reply;
-        return document.FindProblem(MusterRules.Kind, $"{flock.Bloc}/{flock.Flock}", signer => ProveRole(scrutiny, keyPath, signer)) is { } problem
+        return document.FindProblem(MusterRules.Kind, $"{flock.Bloc}/{flock.Flock}", signer => ProveRole(scrutiny, keyPath, node.Believed, signer)) is { } problem
             ? throw new Failure(ExitCode.Refused, $"The muster record of {record.Instance} can't be used: {problem}. Publish the same files again to sign it yourself, or ask another node.")
             : record;
     }
@@ -53,17 +53,21 @@ internal static class MusterLookup
     public static CallOptions Within(NodeConnection node, CancellationToken cancellationToken) =>
         new(deadline: new[] { node.Deadline, DateTime.UtcNow + ShortestLimit }.Max(), cancellationToken: cancellationToken);
 
-    private static OperatorRole ProveRole(OrderScrutiny scrutiny, string keyPath, Id128 signer)
+    private static OperatorRole ProveRole(OrderScrutiny scrutiny, string keyPath, IReadOnlyList<string> believed, Id128 signer)
     {
         using var key = OperatorOrders.Read(keyPath);
-        var claimed = scrutiny.Claimed;
+        var (claimed, ownKey) = (scrutiny.Claimed, OperatorRoster.KeyOf(key.PublicKey));
         // What this key signed needs no proof from the node.
-        if (signer == OperatorRoster.KeyOf(key.PublicKey))
+        if (signer == ownKey)
             return OperatorRole.Operate;
         var known = new KnownFlocks(keyPath);
+        // Every key that has met a flock disputes the empty root.
         var hasMetRoot = !scrutiny.IsRootDisputed && known.Disputes(claimed.Flock, root: "");
-        if (!hasMetRoot)
-            scrutiny.ProveRoot();
+        if (!hasMetRoot && claimed.Root != ownKey)
+        {
+            new Doubt($"another operator published this program, and only this node says that the flock's root key is {claimed.Root}. "
+                + "Compare that with 'crux operator list' on a node that you trust.", claimed.Root).Raise(believed);
+        }
         var (shown, seen) = (claimed.RosterOrder?.Sequence ?? 0, known.Find(claimed.Flock, claimed.Root.ToString()));
         if (signer != claimed.Root && shown < seen.RosterSequence)
             throw new Failure(ExitCode.Refused, "The node shows an older list of operators than this key has seen. Try again in a moment, or ask another node.");

@@ -1,0 +1,44 @@
+using System.Security.Cryptography;
+using Crux.Node.Tests.Systems;
+using Crux.Placement;
+
+namespace Crux.Cli.Tests.Files;
+
+public sealed class FilesCommandTests
+{
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_file_goes_in_from_another_machine_and_comes_out_of_any_node()
+    {
+        await using var flock = new SystemsFlock([.. BuiltInSystems.List.Where(system => system.Name == "pastiche")]);
+        await flock.StartAsync(3);
+        string[] remote = ["--host", flock[1].Address.ToString(), "--node-id", flock[1].Id.ToString(), "--operator-key", flock.KeyPath];
+        Task<Transcript> LocalAsync(params string[] words) => Transcript.OfAsync([.. words, "--socket", flock[2].SocketPath, "--timeout", "1m"]);
+        var (source, target) = (Path.Join(flock.Folder, "source"), Path.Join(flock.Folder, "target"));
+        // More than the 30 MB that Kestrel allows a request by default.
+        var content = new byte[32_000_001];
+        new Random(1).NextBytes(content);
+        await File.WriteAllBytesAsync(source, content, Cancel);
+        var sum = $"sha256:{Convert.ToHexStringLower(SHA256.HashData(content))}";
+
+        var missing = await LocalAsync("files", "get", sum, "--out", target);
+        Assert.Equal((ExitCode.No, false), (missing.Code, File.Exists(target)));
+        Assert.Equal(ExitCode.No, (await LocalAsync("files", "where", sum)).Code);
+
+        var put = await Transcript.OfAsync(["files", "put", source, "--timeout", "1m", .. remote]);
+        Assert.Equal((ExitCode.Ok, sum + "\n"), (put.Code, put.Out));
+        Assert.Equal("""["n1","n2","n3"]""", (await LocalAsync("files", "where", sum, "--json")).Json.GetProperty("holders").GetRawText());
+        Assert.Matches($@"{sum} +32\.0 MB +n1, n2, n3", (await LocalAsync("files", "ls")).Out);
+        Assert.Equal(sum, (await LocalAsync("files", "put", source, "--json")).Json.GetProperty("checksum").GetString());
+
+        await File.WriteAllTextAsync(target, "old", Cancel);
+        Assert.Equal(ExitCode.Ok, (await Transcript.OfAsync(["files", "get", sum, "--out", target, "--timeout", "1m", .. remote])).Code);
+        Assert.True(content.AsSpan().SequenceEqual(File.ReadAllBytes(target)));
+
+        Assert.Contains("Name a regular file", (await LocalAsync("files", "get", sum, "--out", flock.Folder)).Error, StringComparison.Ordinal);
+        Assert.Contains("is a directory", (await LocalAsync("files", "put", flock.Folder)).Error, StringComparison.Ordinal);
+        Assert.Contains("There is no file", (await LocalAsync("files", "put", source + "x")).Error, StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Usage, (await LocalAsync("files", "where", "sha256:12")).Code);
+    }
+}

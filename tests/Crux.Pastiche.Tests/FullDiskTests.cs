@@ -1,0 +1,47 @@
+using Grpc.Core;
+using static Crux.Pastiche.Tests.FileFlock;
+
+namespace Crux.Pastiche.Tests;
+
+public sealed class FullDiskTests
+{
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_full_disk_gives_a_clear_error_loses_nothing_and_gets_its_copy_once_there_is_room()
+    {
+        await using var flock = new FileFlock(TimeSpan.FromMilliseconds(200));
+        await flock.Nodes.StartAsync(3);
+        using var disk = new SmallDisk(flock.FolderOf(3));
+        var (before, during) = (Content(1), Content(2));
+        await flock.PutAsync(1, before);
+        disk.Fill();
+
+        var direct = await Assert.ThrowsAsync<RpcException>(() => flock.PutAsync(3, during));
+        var copied = await Assert.ThrowsAsync<RpcException>(() => flock.PutAsync(1, during));
+        var fetched = await Assert.ThrowsAnyAsync<IOException>(() => flock.On(3).FetchAsync(SumOf(during), Cancel));
+
+        Assert.All([direct.Status.Detail, copied.Status.Detail, fetched.Message], message => Assert.Contains("The disk of node n3 is full", message, StringComparison.Ordinal));
+        Assert.StartsWith("Only 2 of 3 nodes", copied.Status.Detail, StringComparison.Ordinal);
+        Assert.Equal([SumOf(before).Hex], flock.NamesOn(3));
+        Assert.Equal(before, await File.ReadAllBytesAsync(await flock.On(3).FetchAsync(SumOf(before), Cancel), Cancel));
+        bool Warns() => Enumerable.Range(1, 3).Any(node => flock.On(node).Warnings.Any(warning => warning.Contains("n3 is full", StringComparison.Ordinal)));
+        await UntilAsync(Warns, "the leader's warning");
+
+        disk.Free();
+        await UntilAsync(() => flock.HoldersOf(during).Count == 3 && !Warns(), "the third copy");
+    }
+
+    [Fact]
+    public async Task A_put_goes_to_another_node_where_the_best_one_is_full()
+    {
+        await using var flock = new FileFlock(TimeSpan.FromHours(1), racks: "aaab");
+        await flock.Nodes.StartAsync(4);
+        using var disk = new SmallDisk(flock.FolderOf(4));
+        disk.Fill();
+
+        await flock.PutAsync(1, Content(1));
+
+        Assert.Equal([1, 2, 3], flock.HoldersOf(Content(1)));
+    }
+}
