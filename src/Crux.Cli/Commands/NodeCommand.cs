@@ -13,6 +13,8 @@ internal static class NodeCommand
     {
         NodeAttributeCommands.CreateSet(terminal, options),
         NodeAttributeCommands.CreateUnset(terminal, options),
+        Placement.ChangeCommands.CreateDrain(terminal, options),
+        Placement.ChangeCommands.CreateUndrain(terminal, options),
         NodeIdentityCommand.Create(terminal, options),
         CreateList(terminal, options),
         NodeAdmissionCommand.Create(terminal, options),

@@ -54,6 +54,7 @@ internal sealed partial class CruxJson : JsonSerializerContext
         TypeInfoResolver = JsonTypeInfoResolver.Combine(
         [
             new CruxJson(),
+            new Placement.PlacementJson(),
             new Files.FilesJson(),
         ]),
     };

@@ -1,0 +1,38 @@
+using System.CommandLine;
+using Crux.Node.Systems;
+using Crux.Placement;
+using Crux.Placement.Lists;
+using Google.Protobuf;
+
+namespace Crux.Cli.Placement;
+
+/// <summary><c>crux apply</c>: signs a list, and makes it what should run.</summary>
+internal static class ApplyCommand
+{
+    public static Command Create(Terminal terminal, GlobalOptions options)
+    {
+        var path = UnsetVariable.Refuse(new Argument<string>("FILE") { Description = "A list; its name is the file's, without the extension" });
+        var waiting = new Waiting("everything in the list serves");
+        var command = new TaughtCommand("apply", "Makes a list what should run, in place of the list of the same name.")
+        {
+            Arguments = { path },
+            Examples = [("crux apply shop.khan --wait", "see 'crux plan' first for what it will change")],
+        };
+        waiting.AddTo(command);
+        OperatorOrders.NeedKey(command, options);
+        command.SetAction(PlacementClient.Action(terminal, options, (client, stop) =>
+            ApplyAsync(client, ListFile.Read(client.Run.Parsed.GetValue(path)!), client.Run.Parsed.GetValue(options.OperatorKey)!, waiting, waiting.IsAsked(client.Run), stop)));
+        return command;
+    }
+
+    public static async Task<int> ApplyAsync(PlacementClient client, ListFile file, string keyPath, Waiting waiting, bool waits, CancellationToken cancellationToken)
+    {
+        using var key = OperatorOrders.Read(keyPath);
+        var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
+        var body = await file.ResolveAsync(client, keyPath, cancellationToken);
+        var document = SignedDocument.Sign(key, ListFormat.Kind, $"{flock.Bloc}/{flock.Flock}", body.ToByteArray());
+        var reply = await client.Calls.ApplyAsync(new ApplyRequest { Document = ByteString.CopyFrom(document) }, client.Options(cancellationToken));
+        var done = reply.Changed ? $"Applied the list '{file.Name}', with {PlacementText.Count(file.List.Services.Count, "service")}." : $"The list '{file.Name}' is unchanged.";
+        return await waiting.FinishAsync(client, reply, done, waits, new StateRequest { List = file.Name }, WaitVerdict.OfServices, cancellationToken);
+    }
+}

@@ -1,0 +1,100 @@
+using System.CommandLine;
+using Crux.Placement;
+using Google.Protobuf;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>The changes of intent that need no signature: <c>delete</c>, <c>restart</c>, <c>rebalance</c>, <c>node drain</c> and <c>node undrain</c>.</summary>
+internal static class ChangeCommands
+{
+    public static Command CreateDelete(Terminal terminal, GlobalOptions options)
+    {
+        var list = UnsetVariable.Refuse(new Argument<string>("LIST") { Description = "A name from 'crux lists'" });
+        var waiting = new Waiting("its processes have exited");
+        var command = new TaughtCommand("delete", "Deletes a list, and stops what it ran.") { Arguments = { list }, Examples = [("crux delete shop --wait", "what was published stays")] };
+        waiting.AddTo(command);
+        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
+        {
+            var name = ListsCommand.NameOf(client.Run.Parsed.GetValue(list)!);
+            var reply = await client.Calls.DeleteAsync(new NameRequest { Name = name }, client.Options(stop));
+            return await waiting.FinishAsync(
+                client, reply, $"Deleted the list '{name}'.", waiting.IsAsked(client.Run), new StateRequest { List = name },
+                state => new WaitVerdict(state.Instances.Count == 0, $"{PlacementText.Count(state.Instances.Count, "instance")} left"), stop);
+        }));
+        return command;
+    }
+
+    public static Command CreateRestart(Terminal terminal, GlobalOptions options)
+    {
+        var service = ServiceArgument();
+        var waiting = new Waiting("all its instances are replaced");
+        var command = new TaughtCommand("restart", "Replaces a service's instances, a quarter at a time.") { Arguments = { service }, Examples = [("crux restart web1 --wait", "each new one serves before an old one stops")] };
+        waiting.AddTo(command);
+        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
+        {
+            var name = client.Run.Parsed.GetValue(service)!;
+            var reply = await client.Calls.RestartAsync(new NameRequest { Name = name }, client.Options(stop));
+            return await waiting.FinishAsync(client, reply, $"Restarting {name}.", waiting.IsAsked(client.Run), new StateRequest { Service = name }, WaitVerdict.OfServices, stop);
+        }));
+        return command;
+    }
+
+    public static Command CreateRebalance(Terminal terminal, GlobalOptions options)
+    {
+        var waiting = new Waiting("no instance is left to move");
+        var command = new TaughtCommand("rebalance", "Moves instances to better nodes, a few at a time.") { Examples = [("crux rebalance --wait", "after adding or undraining nodes")] };
+        waiting.AddTo(command);
+        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
+        {
+            var reply = await client.Calls.RebalanceAsync(new RebalanceRequest(), client.Options(stop));
+            var moved = new HashSet<string>();
+            return await waiting.FinishAsync(client, reply, "Rebalancing.", waiting.IsAsked(client.Run), new StateRequest(), state =>
+            {
+                var leaving = state.Instances.Where(instance => instance.Outdated).Select(instance => instance.Status.Id).ToList();
+                moved.UnionWith(leaving);
+                return new WaitVerdict(!state.Rebalancing && leaving.Count == 0, $"{PlacementText.Count(moved.Count - leaving.Count, "instance")} seen to move, {leaving.Count} moving");
+            }, stop);
+        }));
+        return command;
+    }
+
+    public static Command CreateDrain(Terminal terminal, GlobalOptions options)
+    {
+        var node = NodeArgument();
+        var waiting = new Waiting("every process of the lists on it has exited");
+        var command = new TaughtCommand("drain", "Moves a node's instances elsewhere, and places no new ones on it.") { Arguments = { node }, Examples = [("crux node drain n2 --wait", "before maintenance")] };
+        waiting.AddTo(command);
+        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
+        {
+            var name = client.Run.Parsed.GetValue(node)!;
+            var id = (await NodeNames.FindAsync(client.Node, [name], stop))[0];
+            var reply = await client.Calls.DrainAsync(new DrainRequest { NodeId = ByteString.CopyFrom(id.ToArray()), NodeName = name }, client.Options(stop));
+            return await waiting.FinishAsync(
+                client, reply, $"{name} is draining, until 'crux node undrain {name}'.", waiting.IsAsked(client.Run), new StateRequest { Node = id.ToString() }, state => WaitVerdict.OfDrain(state, id), stop);
+        }));
+        return command;
+    }
+
+    public static Command CreateUndrain(Terminal terminal, GlobalOptions options)
+    {
+        var node = NodeArgument();
+        var command = new TaughtCommand("undrain", "Lets a drained node take instances again.") { Arguments = { node }, Examples = [("crux node undrain n2", "then 'crux rebalance' moves work back")] };
+        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
+        {
+            var (run, name) = (client.Run, client.Run.Parsed.GetValue(node)!);
+            // A drained node is often switched off, and then only its drain knows its name.
+            var drains = (await client.GetStateAsync(new StateRequest { Node = name }, stop)).Drains;
+            var id = drains.FirstOrDefault(drain => drain.Node == name)?.NodeId ?? ByteString.CopyFrom((await NodeNames.FindAsync(client.Node, [name], stop))[0].ToArray());
+            var reply = await client.Calls.DrainAsync(new DrainRequest { NodeId = id, Undo = true }, client.Options(stop));
+            run.Answer(
+                () => new ChangeJson(reply.Changed, reply.Revision, Done: true, []),
+                screen => screen.Out.WriteLine(reply.Changed ? $"{name} takes instances again. 'crux rebalance' moves some to it." : $"{name} was not draining."));
+            return ExitCode.Ok;
+        }));
+        return command;
+    }
+
+    public static Argument<string> ServiceArgument() => UnsetVariable.Refuse(new Argument<string>("NAME") { Description = "A service, as its list names it" });
+
+    private static Argument<string> NodeArgument() => UnsetVariable.Refuse(new Argument<string>("NODE") { Description = NodeNames.InWords });
+}

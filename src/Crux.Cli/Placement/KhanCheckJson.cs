@@ -1,0 +1,4 @@
+namespace Crux.Cli.Placement;
+
+/// <summary>The errors of one or more lists.</summary>
+internal sealed record KhanCheckJson(List<KhanErrorJson> Errors);

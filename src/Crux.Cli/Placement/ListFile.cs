@@ -1,0 +1,67 @@
+using Crux.Cli.Files;
+using Crux.Khan;
+using Crux.Placement;
+using Crux.Placement.Lists;
+using Crux.Placement.Muster;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>A list on the operator's machine.</summary>
+/// <param name="Path">What error messages call it.</param>
+internal sealed record ListFile(string Path, string Name, string Text)
+{
+    public KhanList List { get; } = KhanList.Read(Text);
+
+    /// <exception cref="Failure">The file can't be read.</exception>
+    public static ListFile Read(string path) => KhanFile.TryRead(path, out var text, out var problem)
+        ? new ListFile(path, System.IO.Path.GetFileNameWithoutExtension(path), text)
+        : throw new Failure(ExitCode.Refused, problem);
+
+    /// <summary>Shows the errors, if there are any, and ends the command.</summary>
+    public void Demand(CommandRun run, IReadOnlyList<KhanError> errors)
+    {
+        if (errors.Count == 0)
+            return;
+        run.Answer(() => new KhanCheckJson([.. errors.Select(error => KhanErrorJson.Of(Path, error))]), _ => WriteErrors(run.Terminal, errors));
+        throw new Failure(ExitCode.No, $"{Path} has {PlacementText.Count(errors.Count, "error")}; nothing was changed.");
+    }
+
+    public void WriteErrors(Terminal terminal, IEnumerable<KhanError> errors)
+    {
+        foreach (var error in errors)
+            terminal.Error.WriteLine(error.Render(Path, Text) + "\n");
+    }
+
+    /// <summary>The list with the checksum of each published program.</summary>
+    /// <param name="keyPath">The key that will sign it, and by which the muster records are checked; null for a preview.</param>
+    public async Task<ListBody> ResolveAsync(PlacementClient client, string? keyPath, CancellationToken cancellationToken)
+    {
+        Demand(client.Run, List.Errors);
+        if (!NameRules.Holds(Name))
+            throw new Failure(ExitCode.Usage, $"A list is named after its file, and '{Name}' can't be a name. Rename the file: use {NameRules.InWords}.");
+        var body = new ListBody { Version = ListFormat.Version, Name = Name, Source = Text };
+        var errors = new List<KhanError>();
+        foreach (var service in List.Services.Where(service => !service.Program.IsInstalled))
+        {
+            var wanted = service.Instance?.ToString() ?? service.Name;
+            if (await FindAsync(client.Node, keyPath, wanted, cancellationToken) is { } record && record.Api == service.Name)
+            {
+                body.Artifacts.Add(new ListArtifact { Instance = record.Instance, Checksum = record.Checksum, Exec = record.Exec, Function = record.Function, SelfRegistering = record.SelfRegistering });
+                continue;
+            }
+            errors.Add(new KhanError(service.Line, service.Column, wanted.Length, $"Nothing is published as '{wanted}'.", service.Program.Executable is null
+                ? $"Run 'crux publish PATH --as {service.Instance?.ToString() ?? $"{wanted}_1"}', or see 'crux muster'. For an installed program, add an 'exec' with its absolute path."
+                : "For a program that is installed on the nodes, give 'exec' an absolute path. A relative one is looked for in what was published."));
+        }
+        Demand(client.Run, [.. errors.OrderBy(error => error.Line)]);
+        return body;
+    }
+
+    private static async Task<MusterRecord?> FindAsync(NodeConnection node, string? keyPath, string wanted, CancellationToken cancellationToken)
+    {
+        if (keyPath is not null)
+            return await MusterLookup.FindAsync(node, keyPath, wanted, cancellationToken);
+        var filter = InstanceName.TryParse(wanted, out _, out _) ? new ListMusterRequest { Instance = wanted } : new ListMusterRequest { Api = wanted };
+        return (await MusterLookup.ListAsync(node, filter, cancellationToken)).Select(it => it.Record).MaxBy(record => InstanceName.Parse(record.Instance));
+    }
+}

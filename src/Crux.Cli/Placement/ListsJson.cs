@@ -1,0 +1,4 @@
+namespace Crux.Cli.Placement;
+
+/// <summary>The answer of <c>crux lists</c>.</summary>
+internal sealed record ListsJson(List<ListJson> Lists);

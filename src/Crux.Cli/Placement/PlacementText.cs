@@ -1,0 +1,57 @@
+using Crux.Cli.Text;
+using Crux.Placement;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>The pieces of text that several placement commands show.</summary>
+internal static class PlacementText
+{
+    private const int MaxOutputLines = 20;
+
+    public static string Count(long count, string noun) => $"{count} {noun}{(count == 1 ? "" : "s")}";
+
+    /// <summary><c>web1.0</c>: the service and the instance's index.</summary>
+    public static string Label(InstanceState instance) => $"{instance.Name}.{instance.Status.Index}";
+
+    public static IEnumerable<InstanceState> InOrder(IEnumerable<InstanceState> instances) => instances
+        .OrderBy(instance => instance.Name, StringComparer.Ordinal).ThenBy(instance => instance.Status.Index).ThenBy(instance => instance.Node, NaturalOrder.Instance)
+        .ThenBy(instance => instance.Status.StartedUnixMs);
+
+    /// <summary>Why some instances of a service have no node.</summary>
+    public static string Shortfall(string name, int wanted, int unplaced, IEnumerable<RuleEffect> rules) =>
+        $"No node can take {unplaced} of the {Count(wanted, "instance")} of {name}: {string.Join("; ", rules.Where(rule => rule.Removed > 0).Select(rule => $"{rule.Rule.TrimEnd('.')} ({Count(rule.Removed, "node")})").DefaultIfEmpty("no node is connected"))}.";
+
+    public static void WriteInstances(Terminal terminal, IEnumerable<InstanceState> instances)
+    {
+        var table = new TextTable("NAME", "INSTANCE", "NODE", "STATE", "PID", "PORTS", "RESTARTS", "");
+        foreach (var instance in InOrder(instances))
+        {
+            var status = instance.Status;
+            var tone = instance.State switch { InstanceStates.Serving => Tone.Good, InstanceStates.Backoff or InstanceStates.Failed => Tone.Bad, InstanceStates.Stopped => Tone.Faint, _ => Tone.Warn };
+            var ports = status.Ports.OrderBy(port => port.Key, StringComparer.Ordinal).Select(port => $"{port.Key}={instance.Address}:{port.Value}").DefaultIfEmpty("-");
+            table.Add(
+                new Cell(Label(instance), Tone.Strong), status.Instance, instance.Node, new Cell(instance.State, tone), status.Pid == 0 ? "-" : $"{status.Pid}", string.Join(',', ports), $"{status.Restarts}", Note(instance));
+        }
+        table.Write(terminal);
+    }
+
+    /// <summary>How an instance's process last ended, and what it wrote before.</summary>
+    public static void WriteLastExit(TextWriter to, InstanceState instance)
+    {
+        var lines = instance.Status.LastOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        to.WriteLine(new Cell($"{Label(instance)} on {instance.Node} last ended with: {instance.Status.LastExit}. {(lines.Length > 0 ? "Its last output:" : "It wrote nothing.")}").Text);
+        foreach (var line in lines.TakeLast(MaxOutputLines))
+            to.WriteLine($"  | {Printable(line)}");
+    }
+
+    /// <summary>A program's line without the control characters that a terminal would act on.</summary>
+    public static string Printable(string line) => string.Concat(line.TrimEnd('\r').Select(c => char.IsControl(c) && c != '\t' ? '\uFFFD' : c));
+
+    private static string Note(InstanceState instance) => instance switch
+    {
+        { State: InstanceStates.Unknown } => "its node is away",
+        { State: InstanceStates.Serving } => instance.Outdated ? "will be stopped" : "",
+        { Status.Reason.Length: > 0 } => instance.Status.Reason,
+        _ => instance.Status.LastExit,
+    };
+}

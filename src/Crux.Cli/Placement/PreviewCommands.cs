@@ -1,0 +1,64 @@
+using System.CommandLine;
+using Crux.Cli.Text;
+using Crux.Placement;
+
+namespace Crux.Cli.Placement;
+
+/// <summary><c>crux plan</c> and <c>crux whatif</c>: what proctor would do. Neither changes anything.</summary>
+internal static class PreviewCommands
+{
+    private static readonly string[] Actions = ["start", "replace", "move", "stop"];
+
+    public static Command CreatePlan(Terminal terminal, GlobalOptions options)
+    {
+        var path = UnsetVariable.Refuse(new Argument<string>("FILE") { Description = "A list" });
+        var command = new TaughtCommand("plan", "Shows what applying a list would start, replace, move and stop.") { Arguments = { path }, Examples = [("crux plan shop.khan", "exit code 1 if an instance would have no node")] };
+        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
+            await ShowAsync(client, new PreviewRequest { List = await ListFile.Read(client.Run.Parsed.GetValue(path)!).ResolveAsync(client, keyPath: null, stop) }, stop)));
+        return command;
+    }
+
+    public static Command CreateWhatIf(Terminal terminal, GlobalOptions options)
+    {
+        var key = UnsetVariable.Refuse(new Argument<string>("ATTRIBUTE") { Description = "rack, node, or any attribute" });
+        var value = UnsetVariable.Refuse(new Argument<string>("VALUE") { Description = "The nodes with this value are lost" });
+        (string, string)[] examples = [("crux whatif lose rack r7", "exit code 1 if an instance would have no node"), ("crux whatif lose node n2", "one machine")];
+        var lose = new TaughtCommand("lose", "Shows where instances would go if some nodes were lost.") { Arguments = { key, value }, Examples = examples };
+        lose.SetAction(PlacementClient.Action(terminal, options, (client, stop) =>
+            ShowAsync(client, new PreviewRequest { LostKey = client.Run.Parsed.GetValue(key)!, LostValue = client.Run.Parsed.GetValue(value)! }, stop)));
+        return new TaughtCommand("whatif", "Shows what a failure would do to the placement.") { Subcommands = { lose }, Examples = examples };
+    }
+
+    private static async Task<int> ShowAsync(PlacementClient client, PreviewRequest request, CancellationToken cancellationToken)
+    {
+        var reply = await client.Calls.PreviewAsync(request, client.Options(cancellationToken));
+        client.Run.Answer(() => new PlanJson([.. reply.LostNodes], [.. reply.Services.Select(ServiceChangeJson.Of)]), terminal => Write(terminal, reply));
+        foreach (var warning in reply.Warnings)
+            client.Run.Warn(warning);
+        foreach (var service in reply.Services.Where(service => service.Unplaced > 0))
+            client.Run.Warn(PlacementText.Shortfall(service.Name, service.Wanted, service.Unplaced, service.Rules));
+        return reply.Services.Any(service => service.Unplaced > 0) ? ExitCode.No : ExitCode.Ok;
+    }
+
+    private static void Write(Terminal terminal, PreviewReply reply)
+    {
+        if (reply.LostNodes.Count > 0)
+            terminal.Out.WriteLine(new Cell($"Without {string.Join(", ", reply.LostNodes)}: {PlacementText.Count(reply.Nodes, "node")} left.").Text + "\n");
+        foreach (var service in reply.Services)
+        {
+            terminal.Out.WriteLine(new Cell(service.Name, Tone.Strong).For(terminal));
+            foreach (var line in service.Before.Except(service.After))
+                terminal.Out.WriteLine("  " + new Cell($"- {line}", Tone.Bad).For(terminal));
+            foreach (var line in service.After.Except(service.Before))
+                terminal.Out.WriteLine("  " + new Cell($"+ {line}", Tone.Good).For(terminal));
+            foreach (var step in service.Steps)
+                terminal.Out.WriteLine($"  {step.Action,-8}" + new Cell($"{service.Name}.{step.Index} {(step.Action == "move" ? $"from {step.From} to {step.To}" : $"on {(step.To.Length > 0 ? step.To : step.From)}")}").Text);
+            if (service.Totals.Values.Sum() - service.Steps.Count is > 0 and var more)
+                terminal.Out.WriteLine($"  and {more} more");
+            terminal.Out.WriteLine();
+        }
+        terminal.Out.WriteLine(reply.Services.Count == 0
+            ? "Nothing would change."
+            : $"{string.Join(", ", Actions.Select(action => $"{reply.Services.Sum(service => service.Totals.GetValueOrDefault(action))} to {action}"))}.");
+    }
+}

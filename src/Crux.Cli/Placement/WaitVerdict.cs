@@ -1,0 +1,52 @@
+using Crux.Placement;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>How far proctor's state is from what a command waits for.</summary>
+/// <param name="Progress">One line about it. The wait's time limit starts again whenever this is a line that was not seen before.</param>
+internal sealed record WaitVerdict(bool IsDone, string Progress)
+{
+    /// <summary>Why it will not get there without the operator; null while it may.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>The instance that the problem is about, if its process ended.</summary>
+    public InstanceState? Crashed { get; init; }
+
+    /// <summary>Whether the problem may pass by itself within seconds, as when a node is still connecting.</summary>
+    public bool MayPass { get; init; }
+
+    /// <summary>Done when each service has all its instances ready, and everything that they replace has exited.</summary>
+    public static WaitVerdict OfServices(PlacementState state)
+    {
+        var names = state.Services.Select(service => service.Name).ToHashSet();
+        var instances = state.Instances.Where(instance => instance.List != InstanceStates.LocalList).ToList();
+        var (ready, wanted, old) = (state.Services.Sum(service => service.Ready), state.Services.Sum(service => service.Wanted), instances.Count(instance => instance.Outdated));
+        var verdict = new WaitVerdict(ready == wanted && old == 0, $"{ready} of {wanted} serving{(old > 0 ? $", {old} to stop" : "")}");
+        // One crash is forgiven, since the restart may cure it.
+        if (instances.Find(it => !it.Outdated && names.Contains(it.Name) && it is { State: InstanceStates.Failed } or { State: InstanceStates.Backoff, Status.Restarts: > 0 }) is { } crashed)
+            return verdict with { Crashed = crashed, Problem = $"{PlacementText.Label(crashed)} on {crashed.Node} does not stay up: {crashed.Status.LastExit}. See 'crux logs {crashed.Name}'." };
+        if (state.Services.FirstOrDefault(service => service.Unplaced > 0) is { } homeless)
+            return verdict with { MayPass = true, Problem = $"{PlacementText.Shortfall(homeless.Name, homeless.Wanted, homeless.Unplaced, homeless.Rules)} See 'crux why {homeless.Name}'." };
+        return state.Services.FirstOrDefault(service => service is { Refusal.Length: > 0, WaitsFor.Length: > 0 }) is { } refused
+            ? verdict with { MayPass = true, Problem = $"A node refuses {refused.Name}: {refused.Refusal} See 'crux why {refused.Name}'." }
+            : verdict;
+    }
+
+    /// <summary>Done when every process that the lists put on the node has exited.</summary>
+    public static WaitVerdict OfDrain(PlacementState state, NodeId node)
+    {
+        var left = state.Instances.Where(instance => instance.List != InstanceStates.LocalList).ToList();
+        if (state.Drains.FirstOrDefault(drain => NodeId.Read(drain.NodeId.Span) == node) is not { Connected: true })
+            return new WaitVerdict(false, "the node is not connected") { MayPass = true, Problem = "The node is not connected to proctor, so it is unknown what it still runs. It gets no work when it returns." };
+        var verdict = new WaitVerdict(left.Count == 0, $"{PlacementText.Count(left.Count, "instance")} left on the node");
+        return state.Services.FirstOrDefault(service => service.Unplaced > 0 && left.Exists(it => it.Name == service.Name && it.State == InstanceStates.Serving)) is { } stuck
+            ? verdict with { MayPass = true, Problem = $"{stuck.Name} keeps running on the node. {PlacementText.Shortfall(stuck.Name, stuck.Wanted, stuck.Unplaced, stuck.Rules)}" }
+            : verdict;
+    }
+
+    /// <summary>What the instances that are not ready say of themselves, for a wait that has run out of time.</summary>
+    public static string Stall(PlacementState state) =>
+        state.Instances.FirstOrDefault(instance => instance.State is not (InstanceStates.Serving or InstanceStates.Exited)) is { } slow
+            ? $"{PlacementText.Label(slow)} on {slow.Node} is {slow.State}{(slow.Status.Reason.Length > 0 ? $": {slow.Status.Reason}" : "")}. See 'crux why {slow.Name}'."
+            : state.Services.FirstOrDefault(service => service.WaitsFor.Length > 0) is { } waiting ? $"{waiting.Name} waits for {waiting.WaitsFor}." : "See 'crux ps'.";
+}

@@ -1,0 +1,107 @@
+using System.CommandLine;
+using System.Diagnostics;
+using Crux.Cli.Files;
+using Crux.Cli.Text;
+using Crux.Placement;
+using Grpc.Core;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>The options <c>--wait</c> and <c>--wait-timeout</c>, and the end of each command that changes intent.</summary>
+internal sealed class Waiting(string until)
+{
+    private static readonly TimeSpan DefaultLimit = TimeSpan.FromMinutes(2), LookPeriod = TimeSpan.FromMilliseconds(150);
+
+    /// <summary>How long a problem that may pass by itself is given to do so.</summary>
+    private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(3);
+
+    private readonly Option<bool> _wait = new("--wait") { Description = $"Wait until {until}; exit with 1 and the reason if that fails" };
+
+    private readonly Option<TimeSpan?> _limit = new("--wait-timeout")
+    {
+        Description = "Stop waiting after this long without progress; implies --wait. Default: 2m",
+        HelpName = "TIME",
+        CustomParser = result =>
+        {
+            if (!DurationText.TryParse(result.Tokens.Single().Value, out var limit, out var problem))
+                result.AddError(problem);
+            return limit;
+        },
+    };
+
+    public void AddTo(Command command)
+    {
+        command.Add(_wait);
+        command.Add(_limit);
+    }
+
+    public bool IsAsked(CommandRun run) => run.Parsed.GetValue(_wait) || run.Parsed.GetValue(_limit) is not null;
+
+    /// <summary>Says what was changed, waits if <paramref name="waits"/>, and gives the answer.</summary>
+    /// <param name="done">The sentence that says what was changed.</param>
+    /// <param name="watched">The part of proctor's state that <paramref name="judge"/> needs.</param>
+    public async Task<int> FinishAsync(
+        PlacementClient client, IntentReply reply, string done, bool waits, StateRequest watched, Func<PlacementState, WaitVerdict> judge, CancellationToken cancellationToken)
+    {
+        var run = client.Run;
+        run.Answer(() => new ChangeJson(reply.Changed, reply.Revision, Done: false, []), terminal => terminal.Out.WriteLine(new Cell(done).Text));
+        foreach (var warning in reply.Warnings)
+            run.Warn(warning);
+        if (!waits)
+            return ExitCode.Ok;
+        try
+        {
+            var (state, verdict) = await WaitAsync(client, reply.Revision, watched, judge, cancellationToken);
+            run.Answer(() => new ChangeJson(reply.Changed, reply.Revision, verdict.IsDone, InstanceJson.Of(state.Instances)), terminal =>
+            {
+                if (state.Instances.Count > 0)
+                    PlacementText.WriteInstances(terminal, state.Instances);
+                if (verdict.Crashed is { } crashed)
+                    PlacementText.WriteLastExit(terminal.Error, crashed);
+                if (verdict.IsDone)
+                    terminal.Out.WriteLine($"Done: {verdict.Progress}.");
+            });
+            return verdict.IsDone ? ExitCode.Ok : run.Fail(ExitCode.No, verdict.Problem!);
+        }
+        catch (Exception) when (cancellationToken.IsCancellationRequested)
+        {
+            throw new Failure(ExitCode.Interrupted, "Only the waiting was interrupted; the change stands. Follow it with 'crux ps'.");
+        }
+    }
+
+    private async Task<(PlacementState, WaitVerdict)> WaitAsync(PlacementClient client, long revision, StateRequest watched, Func<PlacementState, WaitVerdict> judge, CancellationToken cancellationToken)
+    {
+        using var progress = new ProgressLine(client.Run.Terminal);
+        var limit = client.Run.Parsed.GetValue(_limit) ?? DefaultLimit;
+        var (sinceProgress, sinceProblem, seen) = (Stopwatch.StartNew(), new Stopwatch(), new HashSet<string>());
+        for (; ; await Task.Delay(LookPeriod, cancellationToken))
+        {
+            var state = await LookAsync(client, watched, cancellationToken);
+            var obstacle = state.Unavailable + state.Holding;
+            var verdict = obstacle.Length > 0 || state.Revision < revision ? new WaitVerdict(false, "waiting for proctor") : judge(state);
+            if (verdict.Problem is null)
+                sinceProblem.Reset();
+            else
+                sinceProblem.Start();
+            if (verdict.IsDone || (verdict.Problem is not null && (!verdict.MayPass || sinceProblem.Elapsed > Tolerance)))
+                return (state, verdict);
+            if (seen.Add(verdict.Progress))
+                sinceProgress.Restart();
+            if (sinceProgress.Elapsed > limit)
+                return (state, verdict with { Problem = $"No progress for {SpanText.Brief(limit)}: {verdict.Progress}. {verdict.Problem ?? (obstacle.Length > 0 ? obstacle : WaitVerdict.Stall(state))}" });
+            progress.Show(verdict.Progress);
+        }
+    }
+
+    private static async Task<PlacementState> LookAsync(PlacementClient client, StateRequest watched, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.GetStateAsync(watched, cancellationToken);
+        }
+        catch (RpcException lost) when (!OperatorOrders.IsRefusal(lost.StatusCode) && !cancellationToken.IsCancellationRequested)
+        {
+            return new PlacementState { Unavailable = "The node that was asked does not answer any more." };
+        }
+    }
+}

@@ -1,0 +1,58 @@
+using System.CommandLine;
+using Crux.Cli.Text;
+using Crux.Placement;
+
+namespace Crux.Cli.Placement;
+
+/// <summary><c>crux why</c>: how a service's nodes were chosen, and what keeps it from serving.</summary>
+internal static class WhyCommand
+{
+    private const int MaxExitsShown = 3;
+
+    public static Command Create(Terminal terminal, GlobalOptions options)
+    {
+        var name = ChangeCommands.ServiceArgument();
+        var command = new TaughtCommand("why", "Explains where a service runs, or why it doesn't.") { Arguments = { name }, Examples = [("crux why web1", "how many nodes each rule removed")] };
+        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
+        {
+            var (run, wanted) = (client.Run, client.Run.Parsed.GetValue(name)!);
+            var state = await client.GetStateAsync(new StateRequest { Service = wanted }, stop);
+            if (state.Unavailable.Length > 0)
+                throw new Failure(ExitCode.Refused, state.Unavailable);
+            var service = state.Services.FirstOrDefault() ?? throw new Failure(ExitCode.No, $"No applied list runs '{wanted}'. 'crux lists' shows what they run.");
+            run.Answer(
+                () => new ExplanationJson(
+                    service.Name, service.List, service.Instance, service.Statement, service.Wanted, service.Ready, service.Unplaced, state.Nodes, RuleEffectJson.Of(service.Rules),
+                    service.WaitsFor, service.Refusal, InstanceJson.Of(state.Instances)),
+                screen => Write(screen, state, service));
+            run.Warn(state.Holding);
+            return ExitCode.Ok;
+        }));
+        return command;
+    }
+
+    private static void Write(Terminal terminal, PlacementState state, ServiceState service)
+    {
+        terminal.Out.WriteLine(new Cell($"{service.Statement}    (list '{service.List}', runs {service.Instance})", Tone.Strong).For(terminal));
+        terminal.Out.WriteLine($"{service.Ready} of {service.Wanted} serving{(service.Unplaced > 0 ? $"; no node can take {service.Unplaced}" : "")}.\n");
+        var left = (int)state.Nodes;
+        var table = new TextTable("REMOVED", "LEFT", "RULE");
+        table.Add("", $"{left}", "all nodes");
+        foreach (var rule in service.Rules)
+            table.Add($"{rule.Removed}", $"{left -= rule.Removed}", rule.Rule);
+        table.Write(terminal);
+        if (service.WaitsFor.Length > 0)
+            terminal.Out.WriteLine("\n" + new Cell($"It waits for {service.WaitsFor.TrimEnd('.')}.").Text);
+        else if (service is { Refusal.Length: > 0, Unplaced: 0 })
+            terminal.Out.WriteLine("\n" + new Cell($"A node refused it: {service.Refusal}").Text);
+        if (state.Instances.Count == 0)
+            return;
+        terminal.Out.WriteLine();
+        PlacementText.WriteInstances(terminal, state.Instances);
+        foreach (var instance in PlacementText.InOrder(state.Instances).Where(instance => instance.Status.LastExit.Length > 0).Take(MaxExitsShown))
+        {
+            terminal.Out.WriteLine();
+            PlacementText.WriteLastExit(terminal.Out, instance);
+        }
+    }
+}

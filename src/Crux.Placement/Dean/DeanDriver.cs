@@ -1,0 +1,135 @@
+using Crux.Node.Systems;
+using Crux.Pastiche;
+using Crux.Picket;
+using Crux.Placement.Proctor;
+
+namespace Crux.Placement.Dean;
+
+/// <summary>Runs a <see cref="DeanMachine"/>: writes shares to disk, fetches artifacts, and calls picket.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class DeanDriver(DeanMachine machine, ShareStore store, NodeContext node, PlacementReporter reporter)
+{
+    private readonly IPicket _picket = node.Get<IPicket>();
+    private readonly IPastiche _pastiche = node.Get<IPastiche>();
+    private readonly Lock _gate = new();
+    private readonly Wakeup _wakeup = new(node.Clock.Time);
+    private readonly TaskCompletionSource _adopted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Set whenever the report may have changed.</summary>
+    public Wakeup Changed { get; } = new(node.Clock.Time);
+
+    /// <summary>Completes when picket has said what already runs. A report before that would tell proctor that nothing does.</summary>
+    public Task Adopted => _adopted.Task;
+
+    /// <summary>Why the share is not on disk; null if it is.</summary>
+    public string? DiskProblem { get; private set; }
+
+    public Task RunAsync(CancellationToken cancellationToken) => Loops.UntilFirstEndsAsync(cancellationToken, FollowPicketAsync, StepAsync);
+
+    public DeanReport Report(NodeInventory inventory)
+    {
+        lock (_gate)
+            return new DeanReport { Inventory = inventory, Epoch = machine.Share?.Stored.Epoch ?? 0, Instances = { machine.Report() } };
+    }
+
+    /// <summary>Takes proctor's share; false if it is older than the node's. One caller at a time.</summary>
+    public bool Take(Share offer)
+    {
+        var before = machine.Share ?? new DeanShare(new StoredShare(), []);
+        if (before.Take(offer, list => list.FindProblem(node.Facts.FlockId, node.Operators.RoleOf)) is not { } share)
+            return false;
+        DiskProblem = store.Write(share.Stored);
+        if (DiskProblem is not null)
+            share = share.RefuseNew(before, DiskProblem);
+        foreach (var refusal in share.Refused.DistinctBy(it => (it.Assignment.Service, it.Reason)))
+            reporter.Refused(refusal.Assignment.Id, refusal.Reason);
+        Update(() => machine.Share = share);
+        return true;
+    }
+
+    public async Task ExtendLeasesAsync(LeaseGrant grant, CancellationToken cancellationToken)
+    {
+        var until = Instant.Min(new Instant(grant.SentTicks), node.Clock.Now()) + LeaseBook.Length;
+        foreach (var id in grant.Ids.Where(IsWanted))
+            await AskPicketAsync(id, () => _picket.ExtendLeaseAsync(id, until, cancellationToken));
+    }
+
+    private bool IsWanted(string id)
+    {
+        lock (_gate)
+            return machine.IsWanted(id);
+    }
+
+    private void Update(Action change)
+    {
+        lock (_gate)
+            change();
+        _wakeup.Set();
+        Changed.Set();
+    }
+
+    private async Task FollowPicketAsync(CancellationToken cancellationToken)
+    {
+        await foreach (var statuses in _picket.WatchAsync(cancellationToken))
+        {
+            Update(() => machine.Statuses = statuses);
+            _adopted.TrySetResult();
+        }
+    }
+
+    private async Task StepAsync(CancellationToken cancellationToken)
+    {
+        await Adopted.WaitAsync(cancellationToken);
+        var requests = new List<Task>();
+        try
+        {
+            while (true)
+            {
+                (List<InstanceSpec> Starts, List<string> Stops) step;
+                bool hasRequests;
+                lock (_gate)
+                    (step, hasRequests) = (machine.Step(node.Clock.Now()), machine.HasRequests);
+                // A request fails only if something is broken, and that stops the daemon.
+                await Task.WhenAll(requests.Where(request => request.IsFaulted));
+                requests.RemoveAll(request => request.IsCompletedSuccessfully);
+                requests.AddRange(step.Stops.Select(id => AskPicketAsync(id, () => _picket.StopAsync(id, cancellationToken))));
+                requests.AddRange(step.Starts.Select(spec => StartAsync(spec, cancellationToken)));
+                await _wakeup.WaitAsync(hasRequests ? DeanMachine.RetryDelay : Timeout.InfiniteTimeSpan, cancellationToken);
+            }
+        }
+        finally
+        {
+            if (cancellationToken.IsCancellationRequested)
+                await Task.WhenAll(requests).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task StartAsync(InstanceSpec spec, CancellationToken cancellationToken)
+    {
+        var refusal = "";
+        try
+        {
+            var path = spec.Artifact.Length == 0 ? null : await _pastiche.FetchAsync(Checksum.Parse(spec.Artifact), cancellationToken);
+            // A fetch can take minutes, and the share may have changed.
+            if (IsWanted(spec.Id))
+                await _picket.StartAsync(spec, path, cancellationToken);
+        }
+        catch (Exception problem) when (problem is IOException or InstanceRefusedException or FormatException or UnauthorizedAccessException)
+        {
+            reporter.Refused(spec.Id, refusal = problem.Message);
+        }
+        Update(() => machine.Started(spec.Id, refusal, node.Clock.Now()));
+    }
+
+    private async Task AskPicketAsync(string id, Func<Task> request)
+    {
+        try
+        {
+            await request();
+        }
+        catch (InstanceRefusedException problem)
+        {
+            reporter.PicketUnavailable(id, problem.Message);
+        }
+    }
+}

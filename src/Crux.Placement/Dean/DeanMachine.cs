@@ -1,0 +1,98 @@
+using Crux.Picket;
+
+namespace Crux.Placement.Dean;
+
+/// <summary>Compares what a node should run with what picket runs, and says what to start and stop. It does no IO.</summary>
+/// <param name="share">Null if the node has none on disk. Then no running instance is stopped before proctor has sent one.</param>
+internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> local)
+{
+    /// <summary>How long after a request picket's list may still lack its effect, and how long after a failure it is repeated.</summary>
+    public static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+
+    /// <summary>Stopped instances in a report, for <c>crux ps --all</c>.</summary>
+    private const int MaxStoppedReported = 32;
+
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(1);
+
+    private readonly Dictionary<string, Attempt> _starts = [];
+    private readonly Dictionary<string, Instant> _stops = [];
+
+    public DeanShare? Share { get; set; } = share;
+
+    /// <summary>Picket's newest list.</summary>
+    public IReadOnlyList<InstanceStatus> Statuses { get; set; } = [];
+
+    /// <summary>Whether a request is open, and <see cref="Step"/> must be called again even if nothing changes.</summary>
+    public bool HasRequests => _starts.Count > 0 || _stops.Count > 0;
+
+    private IEnumerable<WantedInstance> Wanted => local.Concat(Share?.Stored.Assignments.Select(it => new WantedInstance(it.Spec, it.Assignment)) ?? []);
+
+    private IEnumerable<InstanceStatus> Live => Statuses.Where(status => status.Phase != InstancePhase.Stopped);
+
+    public bool IsWanted(string id) => Wanted.Any(instance => instance.Spec.Id == id);
+
+    /// <summary>The requests to make now. The driver reports the end of each start with <see cref="Started"/>.</summary>
+    public (List<InstanceSpec> Starts, List<string> Stops) Step(Instant now)
+    {
+        var wanted = Wanted.ToDictionary(instance => instance.Spec.Id);
+        var live = Live.ToDictionary(status => status.Id);
+        foreach (var (id, _) in _starts.Where(it => !it.Value.IsRunning && (live.ContainsKey(it.Key) || !wanted.ContainsKey(it.Key))).ToList())
+            _starts.Remove(id);
+        foreach (var (id, _) in _stops.Where(it => it.Value <= now).ToList())
+            _stops.Remove(id);
+
+        var leaving = live.Values.Where(status => !wanted.ContainsKey(status.Id) && (Share is not null || LocalList.Owns(status.Id))).ToList();
+        var stops = leaving.Where(status => status.Phase != InstancePhase.Stopping && _stops.TryAdd(status.Id, now + RetryDelay)).Select(status => status.Id).ToList();
+        var heldPorts = leaving.SelectMany(status => status.Ports.Values).ToHashSet();
+        var starts = wanted.Values
+            .Where(instance => !live.ContainsKey(instance.Spec.Id) && (!_starts.TryGetValue(instance.Spec.Id, out var attempt) || attempt.RetryAt <= now))
+            .Where(instance => !instance.Spec.Ports.Any(port => heldPorts.Contains(port.Number)) && FindUnmet(instance) is null)
+            .Select(instance => instance.Spec).ToList();
+        foreach (var spec in starts)
+            _starts[spec.Id] = _starts.GetValueOrDefault(spec.Id, new Attempt()) with { RetryAt = Instant.Never };
+        return (starts, stops);
+    }
+
+    /// <param name="refusal">Why the instance could not be started; empty if it was.</param>
+    public void Started(string id, string refusal, Instant now)
+    {
+        var delay = refusal.Length == 0 ? RetryDelay : TimeSpan.FromTicks(Math.Clamp(2 * _starts[id].Delay.Ticks, RetryDelay.Ticks, MaxRetryDelay.Ticks));
+        _starts[id] = new Attempt(now + delay, delay, refusal);
+    }
+
+    /// <summary>Everything that the node runs, should run, refuses, or has recently stopped.</summary>
+    public List<InstanceReport> Report()
+    {
+        var statuses = Statuses.ToDictionary(status => status.Id);
+        var reports = new List<InstanceReport>();
+        foreach (var instance in Wanted)
+        {
+            var (spec, refusal) = (instance.Spec, _starts.GetValueOrDefault(instance.Spec.Id)?.Refusal ?? "");
+            var isStarted = statuses.Remove(spec.Id, out var status) && status.Phase != InstancePhase.Stopped;
+            reports.Add(new InstanceReport
+            {
+                Status = isStarted ? status : new InstanceStatus { Id = spec.Id, Instance = spec.Instance, Index = spec.Index, Reason = refusal.Length > 0 ? refusal : FindUnmet(instance) ?? PendingReason(spec) },
+                Started = isStarted,
+                Assignment = instance.Assignment,
+                Refusal = isStarted ? "" : refusal,
+                Local = instance.Assignment is null,
+            });
+        }
+        reports.AddRange((Share?.Refused ?? []).Select(it => new InstanceReport { Status = new InstanceStatus { Id = it.Assignment.Id, Instance = it.Assignment.Service }, Refusal = it.Reason }));
+        var others = statuses.Values.ToLookup(status => status.Phase == InstancePhase.Stopped);
+        reports.AddRange(others[false].Concat(others[true].OrderByDescending(status => status.StartedUnixMs).Take(MaxStoppedReported))
+            .Select(status => new InstanceReport { Status = status, Started = true, Local = LocalList.Owns(status.Id) }));
+        return reports;
+    }
+
+    private static string PendingReason(InstanceSpec spec) => spec.Artifact.Length > 0 ? "fetching its files" : "";
+
+    private string? FindUnmet(WantedInstance instance) => instance.After
+        .Where(it => Statuses.Count(status => status.Phase is InstancePhase.Serving or InstancePhase.Exited && InstanceStates.ApiOf(status.Instance) == it.Service) < it.Count)
+        .Select(it => $"waits for {it.Count} of {it.Service} to serve").FirstOrDefault();
+
+    private sealed record Attempt(Instant RetryAt = default, TimeSpan Delay = default, string Refusal = "")
+    {
+        public bool IsRunning => RetryAt == Instant.Never;
+    }
+}

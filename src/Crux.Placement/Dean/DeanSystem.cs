@@ -1,0 +1,67 @@
+using System.Globalization;
+using Crux.Khan.Planning;
+using Crux.Node.Systems;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Crux.Placement.Dean;
+
+/// <summary>Keeps this node's share and its own list running. It starts from what is on disk, and needs no network for that.</summary>
+internal sealed class DeanSystem(NodeContext node) : INodeSystem
+{
+    private readonly LocalList _localList = LocalList.Read(node.Options.List);
+    private readonly PlacementReporter _reporter = new(node.Loggers);
+    private IReadOnlyDictionary<string, string> _attributes = new Dictionary<string, string>();
+    private (List<WantedInstance> Instances, List<string> Warnings) _local = ([], []);
+    private volatile DeanDriver? _driver;
+
+    public IEnumerable<string> Warnings => _local.Warnings.Concat(_driver?.DiskProblem is { } problem ? [problem] : []);
+
+    /// <summary>This node's instances, without asking proctor.</summary>
+    public IEnumerable<InstanceState> Instances =>
+        _driver?.Report(Inventory()) is { } report ? report.Instances.Select(instance => InstanceStates.Describe(node.Facts.Id, report.Inventory, instance)) : [];
+
+    public void AddServices(IServiceCollection services) => services.AddSingleton(this);
+
+    public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<DeanPeersService>();
+
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        var inventory = await ReadInventoryAsync(stopping);
+        _local = _localList.Plan(new PlanNode(node.Facts.Id, inventory.Name, inventory.Rack, inventory.CpuMillis, inventory.MemoryBytes, inventory.Attributes));
+        var store = new ShareStore(node.FlockDirectory);
+        var stored = store.Read(out var problem);
+        if (problem is not null)
+            _reporter.ShareFileProblem(problem);
+        var driver = _driver = new DeanDriver(new DeanMachine(stored is null ? null : new DeanShare(stored, []), _local.Instances), store, node, _reporter);
+        await Loops.UntilFirstEndsAsync(stopping, driver.RunAsync, new ProctorLink(driver, ReadInventoryAsync, node, _reporter).RunAsync);
+    }
+
+    private async Task<NodeInventory> ReadInventoryAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            _attributes = (await node.Orders.LookAsync(cancellationToken)).Attributes;
+        }
+        catch (InvalidOperationException)
+        {
+            // The flock's loop is busy or stopping; the last attributes will do.
+        }
+        return Inventory();
+    }
+
+    private NodeInventory Inventory() => new()
+    {
+        Name = node.View.Current.Find(node.Facts.Id)?.Name ?? node.Facts.Name,
+        Address = node.Facts.Address.ToIPAddress().ToString(),
+        Rack = node.Facts.Rack,
+        CpuMillis = (int)(Capacity("cores", Environment.ProcessorCount) * 1_000) - _local.Instances.Sum(instance => instance.Spec.CpuMillis),
+        MemoryBytes = (long)(Capacity("memory-mib", GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >> 20) * (1 << 20)) - _local.Instances.Sum(instance => instance.Spec.MemoryBytes),
+        Attributes = { _attributes.ToDictionary() },
+    };
+
+    // The attributes come first, so that an operator can keep part of a machine free with 'crux node set'.
+    private double Capacity(string attribute, long measured) =>
+        double.TryParse(_attributes.GetValueOrDefault(attribute), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var value) ? value : measured;
+}

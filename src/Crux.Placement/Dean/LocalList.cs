@@ -1,0 +1,60 @@
+using Crux.Khan;
+using Crux.Khan.Model;
+using Crux.Khan.Planning;
+using Crux.Node;
+using Crux.Picket;
+using Crux.Placement.Lists;
+
+namespace Crux.Placement.Dean;
+
+/// <summary>The node's own list, from <c>fulcrum run --list</c>. It needs no flock and no signature, so it can only run installed programs.</summary>
+public sealed class LocalList
+{
+    /// <summary>No id of proctor's starts so, since no service's name does.</summary>
+    private const string IdPrefix = "crux.local.";
+    private const int DigestDigits = 12;
+
+    private readonly Dictionary<string, ListedService> _services;
+
+    private LocalList(IEnumerable<ListedService> services) => _services = services.ToDictionary(service => service.Name);
+
+    /// <summary>Reads the list; a null path gives an empty one.</summary>
+    /// <exception cref="NodeStartException">It can't be used; the message says what to do.</exception>
+    public static LocalList Read(string? path)
+    {
+        if (string.IsNullOrEmpty(path))
+            return new LocalList([]);
+        if (!KhanFile.TryRead(path, out var text, out var unreadable))
+            throw new NodeStartException(unreadable);
+        var list = KhanList.Read(text);
+        List<KhanError> errors = [.. list.Errors];
+        var services = new List<ListedService>();
+        foreach (var statement in list.Services)
+        {
+            if (statement.Program.IsExclusive)
+                errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can't have an exclusive service.", "Put it in a list for 'crux apply'."));
+            else if (ListedService.TryCreate(InstanceStates.LocalList, statement, artifact: null, out var service, out _))
+                services.Add(service);
+            else
+                errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can only run installed programs.", "Give it an 'exec' with an absolute path."));
+        }
+        return errors.Count == 0 ? new LocalList(services) : throw new NodeStartException(string.Join('\n', errors.Select(error => error.Render(path, text))));
+    }
+
+    internal static bool Owns(string id) => id.StartsWith(IdPrefix, StringComparison.Ordinal);
+
+    /// <summary>The instances that the list asks of this node, and a warning for each service that doesn't fit.</summary>
+    internal (List<WantedInstance> Instances, List<string> Warnings) Plan(PlanNode node)
+    {
+        var plans = Planner.Plan(new PlanInput([.. _services.Values.Select(service => service.Statement)], [node], []));
+        var wanted = plans.ToDictionary(plan => plan.Service.Name, plan => plan.Wanted);
+        return (
+            [.. plans.SelectMany(plan => plan.Slots).Take(DeanShare.MaxInstances).Select(slot => new WantedInstance(SpecOf(slot), Assignment: null) { After = AfterOf(_services[slot.Service].Statement) })],
+            [.. plans.Where(plan => plan.Unplaced > 0).Select(plan =>
+                $"{plan.Unplaced} of '{plan.Service.Name}' in this node's own list don't run: {plan.Rules.LastOrDefault(rule => rule.Removed > 0).Rule}. Change the list, and restart fulcrum.")]);
+
+        List<(string, int)> AfterOf(Service service) => [.. service.After.Select(it => (it.Service, it.Needed(wanted.GetValueOrDefault(it.Service))))];
+    }
+
+    private InstanceSpec SpecOf(Slot slot) => _services[slot.Service].SpecFor($"{IdPrefix}{slot.Service}.{slot.Index}.{_services[slot.Service].Digest[..DigestDigits]}", slot.Index);
+}

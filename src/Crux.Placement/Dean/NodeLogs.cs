@@ -1,0 +1,37 @@
+using System.Runtime.CompilerServices;
+using Crux.Node.Systems;
+using Crux.Picket;
+using Google.Protobuf;
+
+namespace Crux.Placement.Dean;
+
+/// <summary>The logs of one service's instances on this node, as one stream.</summary>
+internal static class NodeLogs
+{
+    /// <summary>When it follows, it also takes in the instances that start later, from their first line.</summary>
+    public static IAsyncEnumerable<LogPart> ReadAsync(NodeContext node, LogRequest request, CancellationToken cancellationToken) =>
+        LogMerge.ReadAsync(SourcesAsync(node, request, cancellationToken), inTurn: !request.Follow, cancellationToken);
+
+    private static async IAsyncEnumerable<IAsyncEnumerable<LogPart>> SourcesAsync(NodeContext node, LogRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        HashSet<string>? seen = null;
+        await foreach (var statuses in node.Get<IPicket>().WatchAsync(cancellationToken))
+        {
+            var matching = statuses.Where(status => request.Service == status.Instance || request.Service == InstanceStates.ApiOf(status.Instance)).ToList();
+            foreach (var status in matching.OrderBy(status => status.Index).ThenBy(status => status.StartedUnixMs))
+            {
+                if (seen is null ? request.IncludeStopped || status.Phase != InstancePhase.Stopped : !seen.Contains(status.Id))
+                    yield return ReadAsync(node, status, seen is null ? request.TailLines : int.MaxValue, request.Follow, CancellationToken.None);
+            }
+            if (!request.Follow)
+                yield break;
+            seen = [.. matching.Select(status => status.Id)];
+        }
+    }
+
+    private static async IAsyncEnumerable<LogPart> ReadAsync(NodeContext node, InstanceStatus status, int tailLines, bool follow, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await foreach (var chunk in node.Get<IPicket>().ReadLogAsync(status.Id, tailLines, follow, cancellationToken))
+            yield return new LogPart { Id = status.Id, Index = status.Index, Node = node.Facts.Name, Output = ByteString.CopyFrom(chunk.Span) };
+    }
+}

@@ -1,0 +1,79 @@
+using Crux.Node.Systems;
+using Crux.Store;
+using Grpc.Core;
+
+namespace Crux.Placement.Dean;
+
+/// <summary>A dean's stream to proctor: reports go out, shares and leases come in. It follows the leader, and reconnects with back-off.</summary>
+internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<NodeInventory>> readInventory, NodeContext node, PlacementReporter reporter)
+{
+    /// <summary>How often leases are renewed and the node's attributes are read.</summary>
+    private static readonly TimeSpan ReportPeriod = TimeSpan.FromSeconds(2);
+
+    /// <summary>Changes within this time go into one report.</summary>
+    private static readonly TimeSpan ReportGap = TimeSpan.FromMilliseconds(25);
+
+    private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(100), MaxDelay = TimeSpan.FromSeconds(2);
+
+    private TimeSpan _delay = FirstDelay;
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        await node.Get<IGroupInfo>().WhenCreatedAsync(cancellationToken);
+        await dean.Adopted.WaitAsync(cancellationToken);
+        while (true)
+        {
+            await node.View.WhenAsync(view => LeaderOf(view) is not null, cancellationToken);
+            if (LeaderOf(node.View.Current) is not { } leader)
+                continue;
+            try
+            {
+                await Loops.UntilFirstEndsAsync(cancellationToken, token => AttendAsync(leader, token), token => node.View.WhenAsync(view => view.Leader != leader.Id, token));
+            }
+            catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
+            {
+                reporter.LinkEnded(problem.Message);
+            }
+            await Task.Delay(_delay * (0.5 + Random.Shared.NextDouble()), node.Clock.Time, cancellationToken);
+            _delay = TimeSpan.FromTicks(Math.Min(2 * _delay.Ticks, MaxDelay.Ticks));
+        }
+    }
+
+    /// <summary>The node on which proctor should be running.</summary>
+    public static Member? LeaderOf(GroupSnapshot view) => view is { Grade: LeaderGrade.Fenced, Leader: { } leader } ? view.Find(leader) : null;
+
+    private async Task AttendAsync(Member leader, CancellationToken cancellationToken)
+    {
+        using var call = new ProctorPeers.ProctorPeersClient(node.Peers.Connect(leader)).Attend(cancellationToken: cancellationToken);
+        await Loops.UntilFirstEndsAsync(cancellationToken, token => ReadAsync(call.ResponseStream, token), token => WriteAsync(call.RequestStream, token));
+    }
+
+    private async Task ReadAsync(IAsyncStreamReader<ProctorMessage> messages, CancellationToken cancellationToken)
+    {
+        await foreach (var message in messages.ReadAllAsync(cancellationToken))
+        {
+            if (message.Share is { } share && !dean.Take(share))
+                return;
+            if (message.Lease is { } lease)
+                await dean.ExtendLeasesAsync(lease, cancellationToken);
+            _delay = FirstDelay;
+        }
+    }
+
+    private async Task WriteAsync(IAsyncStreamWriter<DeanReport> reports, CancellationToken cancellationToken)
+    {
+        DeanReport? last = null;
+        while (true)
+        {
+            var report = dean.Report(await readInventory(cancellationToken));
+            var needsLease = report.Instances.Any(instance => instance.Assignment is { Exclusive: true });
+            if (needsLease || last is null || !report.Instances.Equals(last.Instances) || !report.Inventory.Equals(last.Inventory))
+            {
+                report.SentTicks = node.Clock.Now().Ticks;
+                await reports.WriteAsync(last = report, cancellationToken);
+            }
+            await Task.Delay(ReportGap, node.Clock.Time, cancellationToken);
+            await dean.Changed.WaitAsync(ReportPeriod, cancellationToken);
+        }
+    }
+}

@@ -1,0 +1,74 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using System.Text;
+using Crux.Khan.Model;
+using Crux.Store;
+
+namespace Crux.Placement.Lists;
+
+/// <summary>What the operator has asked for, at one revision of group info. Immutable.</summary>
+internal sealed record Intent
+{
+    public long Revision { get; init; }
+
+    public ImmutableSortedDictionary<string, AppliedList> Lists { get; init; } = ImmutableSortedDictionary.Create<string, AppliedList>(StringComparer.Ordinal);
+
+    /// <summary>The names of the nodes to drain.</summary>
+    public ImmutableSortedDictionary<NodeId, string> Drains { get; init; } = ImmutableSortedDictionary<NodeId, string>.Empty;
+
+    public ImmutableDictionary<string, long> Restarts { get; init; } = [];
+
+    /// <summary>The revision at which a rebalance was asked for; 0 if none is.</summary>
+    public long Rebalance { get; init; }
+
+    public ulong Epoch { get; init; }
+
+    /// <summary>Applying refuses a second service of one name; should the store hold one all the same, the first counts.</summary>
+    public IEnumerable<ListedService> Services => Lists.Values.SelectMany(list => list.Services).DistinctBy(service => service.Name);
+
+    public static Intent Of(InfoListing listing) =>
+        listing.Entries.Aggregate(new Intent(), (intent, entry) => intent.With(entry.Key, entry.Value.ToArray(), entry.Revision)) with { Revision = listing.Revision };
+
+    public Intent After(InfoBatch batch) => batch.Writes.Aggregate(this, (intent, write) => intent.With(write.Key, write.Value, batch.Revision)) with { Revision = batch.Revision };
+
+    public Intent With(AppliedList list) => this with { Lists = Lists.SetItem(list.Name, list) };
+
+    /// <summary>Why <paramref name="list"/> can't be applied beside the other lists; null if it can.</summary>
+    public string? FindConflict(AppliedList list)
+    {
+        var names = list.Services.Select(service => service.Name).ToHashSet();
+        if (Services.FirstOrDefault(service => service.List != list.Name && names.Contains(service.Name)) is { } taken)
+            return $"The list '{taken.List}' already runs '{taken.Name}'. Change it there, or remove it from there first; 'crux lists {taken.List}' shows that list.";
+        return ServiceOrder.FindCycle([.. With(list).Services.Select(service => service.Statement)]) is { } cycle
+            ? $"With the other lists, these services would depend on each other: {string.Join(" -> ", cycle)}. Remove one 'nodes', 'near' or 'after'."
+            : null;
+    }
+
+    /// <summary>One warning for each service that a statement names and no list runs.</summary>
+    public IEnumerable<string> FindDanglingNames()
+    {
+        var known = Services.Select(service => service.Name).ToHashSet();
+        return
+            from service in Services
+            from other in service.Statement.PlacedAfter().Union(service.Statement.After.Select(it => it.Service))
+            where !known.Contains(other)
+            select $"'{service.Name}' of the list '{service.List}' depends on '{other}', which no list runs.";
+    }
+
+    private Intent With(string key, byte[]? value, long revision)
+    {
+        var name = key[(key.LastIndexOf('/') + 1)..];
+        return key[..^name.Length] switch
+        {
+            IntentKeys.Lists => value is null ? this with { Lists = Lists.Remove(name) } : With(Named(AppliedList.Read(value), name) with { Revision = revision }),
+            IntentKeys.Drains when NodeId.TryParse(name, out var node) => this with { Drains = value is null ? Drains.Remove(node) : Drains.SetItem(node, Encoding.UTF8.GetString(value)) },
+            IntentKeys.Restarts => this with { Restarts = value is null ? Restarts.Remove(name) : Restarts.SetItem(name, revision) },
+            _ when key == IntentKeys.Rebalance => this with { Rebalance = value is null ? 0 : revision },
+            _ when key == IntentKeys.Epoch => this with { Epoch = ulong.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch) ? epoch : 0 },
+            _ => this,
+        };
+    }
+
+    private static AppliedList Named(AppliedList list, string name) =>
+        list.Name == name ? list : list with { Name = name, Services = [], Problem = list.Problem ?? "it was signed under another name" };
+}

@@ -1,0 +1,54 @@
+using Crux.Node.Systems;
+using Grpc.Core;
+
+namespace Crux.Placement.Operations;
+
+/// <summary>What <c>crux</c> calls on any node.</summary>
+internal sealed class PlacementsService(NodeContext node) : Placements.PlacementsBase
+{
+    private readonly IntentWriter _intent = new(node);
+    private readonly ProctorQueries _proctor = new(node);
+
+    public override Task<IntentReply> Apply(ApplyRequest request, ServerCallContext context) => _intent.ApplyAsync(request.Document.ToByteArray(), context.CancellationToken);
+
+    public override Task<IntentReply> Delete(NameRequest request, ServerCallContext context) => _intent.DeleteAsync(request.Name, context.CancellationToken);
+
+    public override Task<IntentReply> Restart(NameRequest request, ServerCallContext context) => _intent.RestartAsync(request.Name, context.CancellationToken);
+
+    public override Task<IntentReply> Drain(DrainRequest request, ServerCallContext context) => _intent.DrainAsync(request, context.CancellationToken);
+
+    public override Task<IntentReply> Rebalance(RebalanceRequest request, ServerCallContext context) => _intent.RebalanceAsync(context.CancellationToken);
+
+    public override Task<PreviewReply> Preview(PreviewRequest request, ServerCallContext context) => _proctor.PreviewAsync(request, context.CancellationToken);
+
+    public override async Task GetLists(GetListsRequest request, IServerStreamWriter<ListState> responseStream, ServerCallContext context)
+    {
+        foreach (var list in (await _intent.ReadAsync(context.CancellationToken)).Lists.Values.Where(list => request.Name.Length == 0 || list.Name == request.Name))
+        {
+            var state = new ListState
+            {
+                Name = list.Name,
+                Revision = list.Revision,
+                Signer = list.Document is { } document ? node.Operators.NameOf(document.Signer) : "",
+                Instances = { list.Services.Select(service => service.Instance) },
+                Source = request.Name.Length > 0 ? list.Body.Source : "",
+                Problem = _intent.FindProblem(list) ?? "",
+            };
+            await responseStream.WriteAsync(state, context.CancellationToken);
+        }
+    }
+
+    public override async Task GetState(StateRequest request, IServerStreamWriter<PlacementState> responseStream, ServerCallContext context)
+    {
+        foreach (var part in StateParts.Split(await _proctor.GetStateAsync(request, context.CancellationToken)))
+            await responseStream.WriteAsync(part, context.CancellationToken);
+    }
+
+    public override async Task ReadLogs(LogRequest request, IServerStreamWriter<LogPart> responseStream, ServerCallContext context)
+    {
+        if (request.Service.Length == 0)
+            throw PlacementFault.Refused("Name a service; 'crux ps' lists them.");
+        await foreach (var part in new FlockLogs(node, request).ReadAsync(context.CancellationToken))
+            await responseStream.WriteAsync(part, context.CancellationToken);
+    }
+}

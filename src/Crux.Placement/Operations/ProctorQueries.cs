@@ -1,0 +1,61 @@
+using Crux.Node.Systems;
+using Crux.Placement.Dean;
+using Grpc.Core;
+
+namespace Crux.Placement.Operations;
+
+/// <summary>Forwards an operator's questions to proctor.</summary>
+internal sealed class ProctorQueries(NodeContext node)
+{
+    /// <summary>A dead leader answers nothing until the flock has noticed, and <c>crux</c> waits five seconds.</summary>
+    private static readonly TimeSpan FirstAnswerLimit = TimeSpan.FromSeconds(4);
+
+    /// <summary>Proctor's state, or else this node's own instances and the reason.</summary>
+    public async Task<PlacementState> GetStateAsync(StateRequest request, CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(FirstAnswerLimit);
+        try
+        {
+            using var call = (await ConnectAsync(cancellationToken)).GetState(request, cancellationToken: limit.Token);
+            var state = new PlacementState();
+            await foreach (var part in call.ResponseStream.ReadAllAsync(limit.Token))
+            {
+                limit.CancelAfter(Timeout.InfiniteTimeSpan);
+                state.MergeFrom(part);
+            }
+            return state;
+        }
+        catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
+        {
+            return new PlacementState { Unavailable = Explain(problem), Instances = { node.Get<DeanSystem>().Instances.Where(instance => InstanceStates.Matches(request, instance)) } };
+        }
+    }
+
+    public async Task<PreviewReply> PreviewAsync(PreviewRequest request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await (await ConnectAsync(cancellationToken)).PreviewAsync(request, cancellationToken: cancellationToken);
+        }
+        catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
+        {
+            throw PlacementFault.Refused(Explain(problem));
+        }
+    }
+
+    private static string Explain(Exception problem) => problem switch
+    {
+        RpcException { StatusCode: StatusCode.FailedPrecondition } refused => refused.Status.Detail,
+        RpcException { StatusCode: StatusCode.Unimplemented } => "The flock's leader runs a fulcrum that has no proctor. Upgrade it; 'crux leader' names it.",
+        _ => "Proctor did not answer. It runs on the flock's leader; see 'crux leader'.",
+    };
+
+    private async Task<ProctorPeers.ProctorPeersClient> ConnectAsync(CancellationToken cancellationToken)
+    {
+        if ((await node.Orders.LookAsync(cancellationToken)).Sealing.Uuid == 0)
+            throw PlacementFault.Refused("The flock is not sealed, so it has no lists yet. Seal it with 'crux flock seal'.");
+        var leader = ProctorLink.LeaderOf(node.View.Current) ?? throw PlacementFault.Refused("Proctor is not running, because the flock has no elected leader. See 'crux leader'.");
+        return new ProctorPeers.ProctorPeersClient(node.Peers.Connect(leader));
+    }
+}

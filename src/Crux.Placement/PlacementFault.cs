@@ -1,0 +1,12 @@
+using Grpc.Core;
+
+namespace Crux.Placement;
+
+/// <summary>The errors of this project's gRPC methods. <c>crux</c> shows their message as it is.</summary>
+internal static class PlacementFault
+{
+    public static RpcException Refused(string message) => new(new Status(StatusCode.FailedPrecondition, message));
+
+    /// <summary>Whether a call to another node failed in one of the ways that a network allows.</summary>
+    public static bool IsOfNetwork(Exception problem) => problem is RpcException or IOException or OperationCanceledException or InvalidOperationException;
+}

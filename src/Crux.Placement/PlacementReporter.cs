@@ -1,0 +1,30 @@
+using Microsoft.Extensions.Logging;
+
+namespace Crux.Placement;
+
+/// <summary>The log of proctor and dean: events 6300-6399, category <c>Crux.Placement</c>.</summary>
+internal sealed partial class PlacementReporter(ILoggerFactory loggers)
+{
+    private readonly ILogger _logger = loggers.CreateLogger("Crux.Placement");
+
+    [LoggerMessage(EventId = 6301, Level = LogLevel.Information, Message = "This node is now proctor, in epoch {Epoch}.")]
+    public partial void TermBegan(ulong epoch);
+
+    [LoggerMessage(EventId = 6302, Level = LogLevel.Information, Message = "This node is no longer proctor.")]
+    public partial void TermEnded();
+
+    [LoggerMessage(EventId = 6303, Level = LogLevel.Debug, Message = "Proctor can't use group info, and will try again: {Problem}")]
+    public partial void StoreUnavailable(string problem);
+
+    [LoggerMessage(EventId = 6304, Level = LogLevel.Debug, Message = "The connection to proctor ended: {Problem}")]
+    public partial void LinkEnded(string problem);
+
+    [LoggerMessage(EventId = 6305, Level = LogLevel.Warning, Message = "This node can't run {Id}: {Reason}")]
+    public partial void Refused(string id, string reason);
+
+    [LoggerMessage(EventId = 6306, Level = LogLevel.Warning, Message = "{Problem}")]
+    public partial void ShareFileProblem(string problem);
+
+    [LoggerMessage(EventId = 6307, Level = LogLevel.Debug, Message = "Picket did not take a request for {Id}, which will be repeated: {Problem}")]
+    public partial void PicketUnavailable(string id, string problem);
+}

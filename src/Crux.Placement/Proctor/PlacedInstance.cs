@@ -1,0 +1,10 @@
+namespace Crux.Placement.Proctor;
+
+/// <summary>An assignment, its node, and its state as one of <see cref="InstanceStates"/>.</summary>
+internal sealed record PlacedInstance(NodeId Node, Assignment Assignment, string State)
+{
+    public bool IsServing => State == InstanceStates.Serving;
+
+    /// <summary>Serving, or finished as its restart policy allows.</summary>
+    public bool IsReady => State is InstanceStates.Serving or InstanceStates.Exited;
+}

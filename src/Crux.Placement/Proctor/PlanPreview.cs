@@ -1,0 +1,79 @@
+using Crux.Khan.Planning;
+using Crux.Placement.Lists;
+
+namespace Crux.Placement.Proctor;
+
+/// <summary>What a changed list or lost nodes would do, for <c>crux plan</c> and <c>crux whatif</c>. It copies what it needs, so it can plan while proctor goes on.</summary>
+internal sealed class PlanPreview
+{
+    /// <summary>Steps named for one service; the totals count all.</summary>
+    private const int MaxSteps = 100;
+
+    private readonly PreviewRequest _request;
+    private readonly Intent _before;
+    private readonly Intent _after;
+    private readonly PlanInput _input;
+    private readonly ILookup<string, PlacedInstance> _instances;
+
+    /// <exception cref="Grpc.Core.RpcException">The list could not be applied.</exception>
+    public PlanPreview(ProctorMachine machine, PreviewRequest request, Instant now)
+    {
+        (_request, _before, _after) = (request, machine.Intent, machine.Intent);
+        if (request.List is not null)
+        {
+            var list = AppliedList.Of(request.List);
+            if ((list.Problem is { } problem ? $"The list can't be used: {problem}." : _before.FindConflict(list)) is { } refusal)
+                throw PlacementFault.Refused(refusal);
+            _after = _before.With(list);
+        }
+        _input = machine.InputFor(_after, now);
+        _instances = machine.Instances().ToLookup(instance => instance.Assignment.Service);
+    }
+
+    public PreviewReply Compute()
+    {
+        var lost = _input.Nodes.Where(node => _request.LostKey.Length > 0 && node.ValueOf(_request.LostKey) == _request.LostValue).ToList();
+        if (_request.LostKey.Length > 0 && lost.Count == 0)
+            throw PlacementFault.Refused($"No node matches {_request.LostKey} '{_request.LostValue}'. 'crux members --attributes' lists the nodes.");
+        var lostIds = lost.Select(node => node.Id).ToHashSet();
+        var plans = Planner.Plan(_input with { Nodes = [.. _input.Nodes.Where(node => !lostIds.Contains(node.Id))] }).ToDictionary(plan => plan.Service.Name);
+        var (before, after) = (_before.Services.ToDictionary(it => it.Name), _after.Services.ToDictionary(it => it.Name));
+        var names = _input.Nodes.ToDictionary(node => node.Id, node => node.Name);
+        var reply = new PreviewReply { Nodes = (uint)(_input.Nodes.Count - lost.Count), LostNodes = { lost.Select(node => node.Name).Order(StringComparer.Ordinal) }, Warnings = { _after.FindDanglingNames() } };
+        foreach (var name in before.Keys.Union(after.Keys).Order(StringComparer.Ordinal))
+        {
+            var (service, plan) = (after.GetValueOrDefault(name), plans.GetValueOrDefault(name));
+            var steps = Steps(service, plan?.Slots ?? [], _instances[name], names).OrderBy(step => step.Index).ToList();
+            var change = new ServiceChange
+            {
+                Name = name,
+                Before = { before.GetValueOrDefault(name)?.Lines ?? [] },
+                After = { service?.Lines ?? [] },
+                Wanted = plan?.Wanted ?? 0,
+                Unplaced = plan?.Unplaced ?? 0,
+                Rules = { plan is null ? [] : StateView.RulesOf(plan) },
+                Totals = { steps.CountBy(step => step.Action).ToDictionary() },
+                Steps = { steps.Take(MaxSteps) },
+            };
+            var isAsked = _request.List is null || service?.List == _request.List.Name;
+            if (steps.Count > 0 || !change.Before.Equals(change.After) || (change.Unplaced > 0 && isAsked))
+                reply.Services.Add(change);
+        }
+        return reply;
+    }
+
+    private static IEnumerable<PlanStep> Steps(ListedService? service, IReadOnlyList<Slot> slots, IEnumerable<PlacedInstance> instances, Dictionary<NodeId, string> names)
+    {
+        var byIndex = instances.ToLookup(instance => instance.Assignment.Index);
+        foreach (var slot in slots)
+        {
+            var there = byIndex[slot.Index].Where(instance => instance.Node == slot.Node).ToList();
+            if (there.Exists(instance => instance.Assignment.Digest == service!.Digest))
+                continue;
+            var old = there.FirstOrDefault() ?? byIndex[slot.Index].FirstOrDefault();
+            yield return new PlanStep { Action = old is null ? "start" : there.Count > 0 ? "replace" : "move", Index = slot.Index, From = old is null ? "" : names[old.Node], To = names[slot.Node] };
+        }
+        foreach (var surplus in byIndex.ExceptBy(slots.Select(slot => slot.Index), group => group.Key))
+            yield return new PlanStep { Action = "stop", Index = surplus.Key, From = names[surplus.First().Node] };
+    }
+}

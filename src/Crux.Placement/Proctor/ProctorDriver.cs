@@ -1,0 +1,192 @@
+using Crux.Node.Systems;
+using Crux.Placement.Lists;
+using Crux.Store;
+using Grpc.Core;
+
+namespace Crux.Placement.Proctor;
+
+/// <summary>Runs a <see cref="ProctorMachine"/> for one epoch: feeds it group info and reports, and sends what it decides.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IGroupInfo store, PlacementReporter reporter)
+{
+    private static readonly TimeSpan IdlePeriod = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Reports that arrive within this time are planned together.</summary>
+    private static readonly TimeSpan StepGap = TimeSpan.FromMilliseconds(20);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<NodeId, DeanConnection> _deans = [];
+    private readonly Wakeup _wakeup = new(node.Clock.Time);
+    private readonly Wakeup _balanced = new(node.Clock.Time);
+    private bool _hasEnded;
+    private long _balancedRevision;
+
+    /// <summary>The highest epoch that a dean has reported. If it is above this one, this proctor is outdated, or the store was replaced.</summary>
+    public ulong HighestEpoch { get; private set; }
+
+    /// <summary>A paused node still sees itself lead when it goes on; the leader's lease tells the truth.</summary>
+    private bool IsFenced => node.Clock.Now() < node.View.FencedUntil;
+
+    /// <summary>Runs until another proctor is seen.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await Loops.UntilFirstEndsAsync(cancellationToken, StepAsync, FollowIntentAsync, EndRebalancesAsync);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _hasEnded = true;
+                foreach (var dean in _deans.Values)
+                    dean.Close();
+            }
+        }
+    }
+
+    /// <summary>Serves one dean's stream until either side ends it.</summary>
+    public async Task AttendAsync(NodeId dean, IAsyncStreamReader<DeanReport> reports, IAsyncStreamWriter<ProctorMessage> messages, CancellationToken cancellationToken)
+    {
+        var connection = new DeanConnection(node.Clock.Time);
+        lock (_gate)
+        {
+            if (_hasEnded)
+                return;
+            Drop(dean);
+            _deans[dean] = connection;
+        }
+        try
+        {
+            await Loops.UntilFirstEndsAsync(cancellationToken, token => connection.WriteAsync(messages, token), async token =>
+            {
+                while (await reports.MoveNext(token))
+                    Receive(dean, connection, reports.Current);
+            });
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                if (_deans.GetValueOrDefault(dean) == connection)
+                    Drop(dean);
+            }
+        }
+    }
+
+    public PlacementState GetState(StateRequest request)
+    {
+        lock (_gate)
+        {
+            // So that the answer never mixes new reports with an old plan.
+            Step();
+            return StateView.Of(machine, request, node.Clock.Now());
+        }
+    }
+
+    public PreviewReply Preview(PreviewRequest request)
+    {
+        PlanPreview preview;
+        lock (_gate)
+            preview = new PlanPreview(machine, request, node.Clock.Now());
+        return preview.Compute();
+    }
+
+    private void Receive(NodeId dean, DeanConnection connection, DeanReport report)
+    {
+        if (report.Inventory is null || report.Instances.Any(instance => instance.Status is null))
+            throw PlacementFault.Refused("The report is incomplete.");
+        lock (_gate)
+        {
+            if (_deans.GetValueOrDefault(dean) != connection)
+                return;
+            HighestEpoch = Math.Max(HighestEpoch, report.Epoch);
+            var leases = machine.Receive(dean, report, node.Clock.Now());
+            if (leases.Count > 0 && IsFenced && HighestEpoch <= machine.Epoch)
+                connection.Send(new LeaseGrant { SentTicks = report.SentTicks, Ids = { leases } });
+        }
+        _wakeup.Set();
+    }
+
+    private void Drop(NodeId dean)
+    {
+        if (_deans.Remove(dean, out var connection))
+            connection.Close();
+        machine.Disconnected(dean, node.Clock.Now());
+    }
+
+    private void Step()
+    {
+        if (!IsFenced)
+            return;
+        var view = node.View.Current;
+        foreach (var gone in _deans.Keys.Where(dean => view.Find(dean) is not { Status: MemberStatus.Alive }).ToList())
+            Drop(gone);
+        foreach (var (dean, share) in machine.Step(node.Clock.Now(), view.Size))
+            _deans[dean].Send(share);
+        if (machine.IsBalanced && machine.Planned.Rebalance != 0)
+        {
+            Volatile.Write(ref _balancedRevision, machine.Planned.Rebalance);
+            _balanced.Set();
+        }
+    }
+
+    private async Task StepAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            lock (_gate)
+            {
+                if (machine.Intent.Epoch != machine.Epoch || HighestEpoch > machine.Epoch)
+                    return;
+                Step();
+            }
+            await Task.Delay(StepGap, node.Clock.Time, cancellationToken);
+            await _wakeup.WaitAsync(IdlePeriod, cancellationToken);
+        }
+    }
+
+    private async Task FollowIntentAsync(CancellationToken cancellationToken)
+    {
+        var intent = machine.Intent;
+        for (var isCurrent = true; ; isCurrent = false)
+        {
+            try
+            {
+                if (!isCurrent)
+                    Publish(intent = Intent.Of(await store.ListAsync(IntentKeys.Prefix, cancellationToken)));
+                await foreach (var batch in store.WatchAsync(IntentKeys.Prefix, intent.Revision, cancellationToken))
+                    Publish(intent = intent.After(batch));
+            }
+            catch (GroupInfoException problem)
+            {
+                // Proctor goes on with the intent that it has.
+                reporter.StoreUnavailable(problem.Message);
+            }
+            await Task.Delay(IdlePeriod, node.Clock.Time, cancellationToken);
+        }
+    }
+
+    private void Publish(Intent intent)
+    {
+        lock (_gate)
+            machine.Intent = intent;
+        _wakeup.Set();
+    }
+
+    private async Task EndRebalancesAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            await _balanced.WaitAsync(Timeout.InfiniteTimeSpan, cancellationToken);
+            try
+            {
+                await store.CommitAsync(new([new(IntentKeys.Rebalance, Volatile.Read(ref _balancedRevision))], [new(IntentKeys.Rebalance, null)]), cancellationToken);
+            }
+            catch (GroupInfoException problem)
+            {
+                reporter.StoreUnavailable(problem.Message);
+            }
+        }
+    }
+}

@@ -1,0 +1,17 @@
+namespace Crux.Placement;
+
+/// <summary>Wakes one loop. Any number of calls to <see cref="Set"/> before a wait count as one.</summary>
+internal sealed class Wakeup(TimeProvider time)
+{
+    private TaskCompletionSource _signal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public void Set() => Volatile.Read(ref _signal).TrySetResult();
+
+    /// <summary>Returns when woken, or after <paramref name="limit"/>. The caller must read its state after this, not before.</summary>
+    public async Task WaitAsync(TimeSpan limit, CancellationToken cancellationToken)
+    {
+        await _signal.Task.WaitAsync(limit, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        Interlocked.Exchange(ref _signal, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+    }
+}

@@ -1,0 +1,70 @@
+using Crux.Picket;
+using Crux.Placement.Dean;
+
+namespace Crux.Placement.Tests.Simulation;
+
+/// <summary>The real dean's decisions, on a model of picket in which every change takes one step.</summary>
+internal sealed class SimulatedNode(int number)
+{
+    private readonly SortedDictionary<string, (InstanceSpec Spec, InstanceStatus Status, Instant Lease)> _processes = new(StringComparer.Ordinal);
+    private int _pids;
+
+    public NodeId Id { get; } = new(0, (ulong)number);
+
+    public string Name { get; } = $"n{number}";
+
+    public DeanMachine Dean { get; private set; } = new(null, []);
+
+    public bool IsPowered { get; private set; } = true;
+
+    public bool IsConnected { get; set; } = true;
+
+    /// <summary>Why picket refuses every start; empty if it doesn't.</summary>
+    public string Refusal { get; set; } = "";
+
+    public int StartRequests { get; private set; }
+
+    public IEnumerable<InstanceStatus> Running => _processes.Values.Select(it => it.Status).Where(status => status.Pid != 0);
+
+    public void PowerOff()
+    {
+        (IsPowered, Dean) = (false, new DeanMachine(Dean.Share, []));
+        _processes.Clear();
+    }
+
+    public void PowerOn() => IsPowered = true;
+
+    public DeanReport Report(Instant now) => new()
+    {
+        SentTicks = now.Ticks,
+        Inventory = new NodeInventory { Name = Name, Rack = $"r{number % 2}", CpuMillis = 4_000, MemoryBytes = 1L << 30 },
+        Instances = { Dean.Report() },
+    };
+
+    public void ExtendLease(string id, Instant until) => _processes[id] = _processes[id] with { Lease = until };
+
+    public void Step(Instant now)
+    {
+        foreach (var (spec, status, lease) in _processes.Values)
+        {
+            (status.Phase, status.Pid) = status.Phase switch
+            {
+                InstancePhase.Stopping or InstancePhase.Stopped => (InstancePhase.Stopped, 0),
+                _ when spec.Exclusive && lease <= now => (InstancePhase.NoLease, 0),
+                _ when spec.Command[0].Parts[0].Literal == "/crash" => (InstancePhase.Backoff, 0),
+                _ when status.Pid == 0 => (InstancePhase.Starting, (number * 100_000) + ++_pids),
+                _ => (InstancePhase.Serving, status.Pid),
+            };
+        }
+        Dean.Statuses = [.. _processes.Values.Select(it => it.Status.Clone())];
+        var (starts, stops) = Dean.Step(now);
+        stops.ForEach(id => _processes[id].Status.Phase = InstancePhase.Stopping);
+        foreach (var spec in starts)
+        {
+            StartRequests++;
+            if (Refusal.Length == 0)
+                _processes[spec.Id] = (spec, new InstanceStatus { Id = spec.Id, Instance = spec.Instance, Index = spec.Index, Ports = { spec.Ports.ToDictionary(port => port.Name, port => port.Number) } }, Instant.Zero);
+            Dean.Started(spec.Id, Refusal, now);
+        }
+    }
+}
