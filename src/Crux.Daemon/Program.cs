@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using Crux.Daemon;
 using Crux.Daemon.Check;
+using Crux.Daemon.Instances;
 using Crux.Daemon.Run;
 using Crux.Daemon.Tour;
 
@@ -26,6 +27,8 @@ var root = new RootCommand(
     RunCommand.Create(),
     CheckCommand.Create(),
     UpCommand.Create(),
+    LauncherCommand.Create(),
+    PluginHostCommand.Create(),
 };
 var parsed = root.Parse(args);
 // One mistake is a sentence or two, and no page of help; and the name of a C# type helps nobody.

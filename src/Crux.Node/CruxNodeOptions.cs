@@ -86,6 +86,9 @@ public sealed class CruxNodeOptions
     /// <summary>A khan file that this node runs by itself, with or without a flock. Default: none.</summary>
     public string? List { get; set; }
 
+    /// <summary>The folder of a launcher that runs as its own service. Default: none, and the node starts a launcher in its state directory when it needs one.</summary>
+    public string? Launcher { get; set; }
+
     /// <summary>No operator's matter: tests change it.</summary>
     internal StewardOptions Steward { get; set; } = new();
 

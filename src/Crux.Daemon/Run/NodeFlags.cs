@@ -34,6 +34,7 @@ internal sealed class NodeFlags
     private readonly Option<TimeSpan?> _keyPeriod = new("--key-period") { Description = "After which time processes replace their keys, such as 12:00:00. Default: 1.00:00:00, a day.", HelpName = "TIME", CustomParser = ReadPeriod };
     private readonly Option<string?> _identities = new("--identities") { Description = "Which local user or cgroup may be which service. Default: /etc/crux/identities, if it is there.", HelpName = "PATH" };
     private readonly Option<string?> _list = new("--list") { Description = "A khan file that this node runs by itself, with or without a flock. Default: none.", HelpName = "FILE" };
+    private readonly Option<string?> _launcher = new("--launcher") { Description = "The folder of a launcher that runs as its own service. Default: the node starts one when needed.", HelpName = "DIRECTORY" };
 
     private readonly Option<string?> _socketRole = new("--socket-role") { Description = "What root may do with crux over the socket: view, operate or trust. Default: trust.", HelpName = "ROLE" };
     private readonly Option<string?> _socketGroupRole = new("--socket-group-role") { Description = "What others may whom the socket's group lets in: none too. Default: view.", HelpName = "ROLE" };
@@ -41,7 +42,7 @@ internal sealed class NodeFlags
     /// <summary>Adds all flags to a command.</summary>
     public void AddTo(Command command)
     {
-        foreach (var option in (Option[])[_flock, _bloc, _flockFile, _address, _port, _range, _contact, _name, _rack, _state, _socket, _list, _identities, _socketRole, _socketGroupRole, _keyPeriod, _config])
+        foreach (var option in (Option[])[_flock, _bloc, _flockFile, _address, _port, _range, _contact, _name, _rack, _state, _socket, _list, _launcher, _identities, _socketRole, _socketGroupRole, _keyPeriod, _config])
             command.Add(option);
     }
 
@@ -72,6 +73,7 @@ internal sealed class NodeFlags
         Set("StateDirectory", parsed.GetValue(_state));
         Set("Socket", parsed.GetValue(_socket));
         Set("List", parsed.GetValue(_list));
+        Set("Launcher", parsed.GetValue(_launcher));
         Set("Identities", parsed.GetValue(_identities));
         Set("SocketRole", parsed.GetValue(_socketRole));
         Set("SocketGroupRole", parsed.GetValue(_socketGroupRole));

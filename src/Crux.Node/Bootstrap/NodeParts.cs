@@ -107,7 +107,7 @@ internal sealed class NodeParts : IAsyncDisposable
             clock.Time,
             loggers,
             services => Systems.AddServices(services)
-                .AddSingleton(memory.Names)
+                .AddSingleton<ILocalNames>(new InstanceNames(Systems.Context.InstanceUsers, memory.Names))
                 .AddSingleton(door)
                 .AddSingleton(clock.Time)
                 .AddSingleton(facts)

@@ -1,4 +1,5 @@
 using Crux.Machines.Flock.Authority;
+using Crux.Node.Systems;
 using Crux.Services.Operator;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -61,6 +62,8 @@ internal sealed class OperatorGate(OperatorBoard board, OperatorRole rootRole, O
     private (string Who, OperatorRole Role) Local(HttpContext context)
     {
         var user = context.Features.Get<PeerProcess>()?.User ?? uint.MaxValue;
+        if (InstanceUsers.IsInstance(user))
+            return ($"User {user}, an instance,", OperatorRole.None);
         return ($"User {user} of this machine", SecretFile.Trusts(user, Posix.EffectiveUser) ? rootRole : groupRole);
     }
 

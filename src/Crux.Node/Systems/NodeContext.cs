@@ -42,6 +42,9 @@ public sealed class NodeContext
     /// <summary>The node's log.</summary>
     public required ILoggerFactory Loggers { get; init; }
 
+    /// <summary>The names that this node's instances may use on its socket.</summary>
+    public InstanceUsers InstanceUsers { get; } = new();
+
     internal List<INodeSystem> Systems { get; } = [];
 
     /// <summary>The system of type <typeparamref name="T"/>, which must come earlier in the list.</summary>

@@ -1,0 +1,16 @@
+namespace Crux.Picket.Checks;
+
+/// <summary>What the checks of one process have shown so far.</summary>
+/// <param name="HasPassed">Whether any check has passed.</param>
+/// <param name="Failures">Failed checks since the last that passed.</param>
+/// <param name="Reason">Why the last check failed.</param>
+internal sealed record CheckResult(bool HasPassed = false, int Failures = 0, string Reason = "")
+{
+    /// <summary>So many failures in a row make a serving instance unhealthy.</summary>
+    public const int FailuresToUnhealthy = 2;
+
+    public bool IsHealthy => HasPassed && Failures < FailuresToUnhealthy;
+
+    /// <param name="problem">Null if the check passed.</param>
+    public CheckResult After(string? problem) => problem is null ? new(HasPassed: true) : new(HasPassed, Math.Min(Failures + 1, FailuresToUnhealthy), problem);
+}

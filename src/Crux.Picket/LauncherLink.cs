@@ -1,0 +1,146 @@
+using Crux.Node;
+using Crux.Picket.Launching;
+using Crux.Picket.Linux;
+using Crux.Picket.Protocol;
+using Crux.Services;
+
+namespace Crux.Picket;
+
+/// <summary>The node's connection to its launcher. It follows the launcher's snapshots, and starts a launcher if the node has no other.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, PicketReporter reporter)
+{
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20), LongestPause = TimeSpan.FromMilliseconds(500);
+
+    // A launcher that does not answer within this time is reported, and started again if it is the node's own.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+
+    private readonly bool _isOwn = string.IsNullOrEmpty(options.Launcher);
+    private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Latest<LinkState> _state = new(new LinkState(0, null));
+
+    public string Folder { get; } = string.IsNullOrEmpty(options.Launcher) ? Launcher.FolderOf(options.StateDirectory) : Path.GetFullPath(options.Launcher);
+
+    /// <summary>Why the launcher can't be reached; null if it can, or has been away only briefly.</summary>
+    public string? Problem => _state.Current.Problem;
+
+    /// <summary>Whether a launcher may know instances. If not, none is started until <see cref="Demand"/>.</summary>
+    public bool IsNeeded => _needed.Task.IsCompleted || !_isOwn || (Directory.Exists(LauncherSite.InstancesIn(Folder)) && Directory.EnumerateDirectories(LauncherSite.InstancesIn(Folder)).Any());
+
+    public void Demand() => _needed.TrySetResult();
+
+    /// <summary>Passes each snapshot to <paramref name="apply"/>, and connects again whenever the launcher goes away.</summary>
+    public async Task RunAsync(Action<Snapshot> apply, CancellationToken stopping)
+    {
+        if (!IsNeeded)
+        {
+            apply(new Snapshot());
+            await _needed.Task.WaitAsync(stopping);
+        }
+        Demand();
+        var (pause, since, startedAt) = (FirstPause, time.GetTimestamp(), default(long?));
+        while (true)
+        {
+            try
+            {
+                await using var call = await LauncherCall.OpenAsync(Folder, new Request { Watch = true }, stopping);
+                while ((await call.ReceiveAsync(stopping)).Snapshot is { } snapshot)
+                {
+                    apply(snapshot);
+                    _state.Publish(new(snapshot.Revision, null));
+                    (pause, startedAt) = (FirstPause, null);
+                }
+            }
+            catch (InstanceRefusedException problem)
+            {
+                if (_state.Current.Revision > 0)
+                {
+                    reporter.LauncherLost();
+                    _state.Publish(new(0, null));
+                    since = time.GetTimestamp();
+                }
+                else if (time.GetElapsedTime(since) > Patience)
+                {
+                    Fail(_isOwn && problem.InnerException is not null ? $"The launcher does not start. Read {Path.Combine(Folder, "launcher.log")}." : problem.Message);
+                }
+                if (_isOwn && (startedAt is null || time.GetElapsedTime(startedAt.Value) > Patience / 3) && TryStart())
+                    startedAt = time.GetTimestamp();
+            }
+            await Task.Delay(pause, time, stopping);
+            pause = pause * 1.2 < LongestPause ? pause * 1.2 : LongestPause;
+        }
+    }
+
+    /// <summary>Waits until the launcher is connected, and starts a call.</summary>
+    /// <exception cref="InstanceRefusedException">The launcher can't be reached.</exception>
+    public async Task<LauncherCall> OpenAsync(Request request, CancellationToken cancellationToken)
+    {
+        await WhenAsync(1, cancellationToken);
+        return await LauncherCall.OpenAsync(Folder, request, cancellationToken);
+    }
+
+    /// <summary>A call with one reply.</summary>
+    /// <exception cref="InstanceRefusedException">The launcher refuses, or can't be reached.</exception>
+    public async Task<Reply> AskAsync(Request request, CancellationToken cancellationToken)
+    {
+        await using var call = await OpenAsync(request, cancellationToken);
+        return await call.ReceiveAsync(cancellationToken);
+    }
+
+    /// <summary>Waits until a snapshot of at least this revision has been applied.</summary>
+    /// <exception cref="InstanceRefusedException">The launcher can't be reached.</exception>
+    public async Task WhenAsync(long revision, CancellationToken cancellationToken)
+    {
+        await foreach (var state in _state.WatchAsync(cancellationToken))
+        {
+            if (state.Problem is not null)
+                throw new InstanceRefusedException(state.Problem, new IOException(state.Problem));
+            if (state.Revision >= revision)
+                return;
+        }
+    }
+
+    /// <summary>Makes all calls fail, because the node has stopped.</summary>
+    public void Close() => _state.Publish(new(0, "The node is stopping."));
+
+    private void Fail(string problem)
+    {
+        if (problem == Problem)
+            return;
+        reporter.LauncherUnreachable(problem);
+        _state.Publish(new(0, problem));
+    }
+
+    private bool TryStart()
+    {
+        try
+        {
+            if (Launcher.FindPid(Folder) is not null)
+                return false;
+            var runtime = DotnetRuntime.Find();
+            if (!File.Exists(runtime.Fulcrum))
+                throw new IOException($"{runtime.Fulcrum} is missing. Install fulcrum beside this program.");
+            Directory.CreateDirectory(Folder).UnixFileMode = Modes.Searchable;
+            var logPath = Path.Combine(Folder, "launcher.log");
+            if (File.Exists(logPath))
+                File.Move(logPath, logPath + ".old", overwrite: true);
+            using var log = Libc.Open(logPath, Libc.WriteOnly | Libc.Create);
+            // setsid forks and exits, so the launcher is no child of this process.
+            var pid = Spawner.Start(
+                [Spawner.Tool("setsid"), "--fork", runtime.Fulcrum, "launcher", "--folder", Folder, "--transient"],
+                [$"DOTNET_ROOT={runtime.Root}", "DOTNET_EnableDiagnostics=0", "DOTNET_gcConcurrent=0", "DOTNET_GCgen0size=200000"],
+                log);
+            Libc.WaitPid(pid, out _, 0);
+            reporter.LauncherStarted(Folder);
+            return true;
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            Fail($"The launcher can't be started: {problem.Message}");
+            return false;
+        }
+    }
+
+    /// <param name="Revision">0 while the launcher is not connected.</param>
+    private sealed record LinkState(long Revision, string? Problem);
+}

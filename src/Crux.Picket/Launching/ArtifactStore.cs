@@ -1,0 +1,117 @@
+using System.Security.Cryptography;
+using Crux.Pastiche;
+using Crux.Pastiche.Archives;
+using Crux.Picket.Linux;
+
+namespace Crux.Picket.Launching;
+
+/// <summary>The unpacked artifacts, each in a directory named for its checksum. A directory appears complete or not at all.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class ArtifactStore(string root)
+{
+    /// <summary>A longer archive is refused.</summary>
+    public const long MaxArchiveBytes = 64L << 30;
+
+    /// <summary>An artifact that no instance has used for this long is removed.</summary>
+    public static readonly TimeSpan KeepUnused = TimeSpan.FromHours(24);
+
+    private const string Partial = ".partial";
+
+    private readonly KeyedLock _locks = new();
+
+    /// <summary>Where the artifact of <paramref name="spec"/> is or will be; null if it has none.</summary>
+    public string? PathOf(InstanceSpec spec) => spec.Artifact.Length == 0 ? null : Path.Combine(root, Checksum.Parse(spec.Artifact).Hex);
+
+    /// <summary>Unpacks the artifact unless it is there. <paramref name="archive"/> is enumerated only if it is needed.</summary>
+    /// <exception cref="InstanceRefusedException">The bytes don't match the checksum.</exception>
+    public void Ensure(InstanceSpec spec, IEnumerable<ReadOnlyMemory<byte>> archive)
+    {
+        if (PathOf(spec) is not { } path)
+            return;
+        using var held = _locks.Enter(path);
+        if (!Directory.Exists(path))
+            Unpack(Checksum.Parse(spec.Artifact), archive, path);
+        Directory.SetLastWriteTimeUtc(path, DateTime.UtcNow);
+    }
+
+    /// <summary>Removes what is long unused, and what an interrupted launcher left.</summary>
+    public void Sweep(IReadOnlySet<string> inUse)
+    {
+        foreach (var entry in Directory.GetDirectories(root))
+        {
+            var path = entry.EndsWith(Partial, StringComparison.Ordinal) ? entry[..^Partial.Length] : entry;
+            using var held = _locks.Enter(path);
+            if (entry != path)
+            {
+                Discard(entry);
+            }
+            else if (inUse.Contains(path))
+            {
+                Directory.SetLastWriteTimeUtc(path, DateTime.UtcNow);
+            }
+            else if (DateTime.UtcNow - Directory.GetLastWriteTimeUtc(path) > KeepUnused)
+            {
+                Discard(path + Partial);
+                Directory.Move(path, path + Partial);
+                Discard(path + Partial);
+            }
+        }
+    }
+
+    private static void Unpack(Checksum expected, IEnumerable<ReadOnlyMemory<byte>> archive, string path)
+    {
+        var partial = path + Partial;
+        Discard(partial);
+        try
+        {
+            Directory.CreateDirectory(partial, Modes.Private);
+            var tree = Directory.CreateDirectory(Path.Combine(partial, "tree")).FullName;
+            // A private copy: nobody can change the bytes between the checksum and the unpacking, and the tar reader sees only verified bytes.
+            using (var copy = new FileStream(Path.Combine(partial, "archive"), FileMode.CreateNew, FileAccess.ReadWrite))
+            {
+                var actual = Copy(archive, copy);
+                if (actual != expected)
+                    throw new InstanceRefusedException($"The local copy of {expected} has the checksum {actual}, so it was not run. Check this machine's disk, and publish the artifact again.");
+                copy.Position = 0;
+                ArtifactArchive.Unpack(copy, tree);
+            }
+            Seal(new DirectoryInfo(tree));
+            Directory.Move(tree, path);
+        }
+        finally
+        {
+            Discard(partial);
+        }
+    }
+
+    private static Checksum Copy(IEnumerable<ReadOnlyMemory<byte>> archive, FileStream copy)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        foreach (var chunk in archive)
+        {
+            if (copy.Position + chunk.Length > MaxArchiveBytes)
+                throw new InstanceRefusedException($"The artifact is larger than {MaxArchiveBytes >> 30} GiB. Publish a smaller one.");
+            hash.AppendData(chunk.Span);
+            copy.Write(chunk.Span);
+        }
+        return Checksum.FromHash(hash.GetHashAndReset());
+    }
+
+    // Makes a tree readable for all and writable for no instance, and puts it on disk: after a power loss its name must not lead to empty files.
+    private static void Seal(FileSystemInfo entry)
+    {
+        if (entry.LinkTarget is not null)
+            return;
+        entry.UnixFileMode = entry is DirectoryInfo ? Modes.Listable : entry.UnixFileMode.HasFlag(UnixFileMode.UserExecute) ? Modes.Runnable : Modes.Readable;
+        foreach (var child in (entry as DirectoryInfo)?.GetFileSystemInfos() ?? [])
+            Seal(child);
+        using var file = Libc.Open(entry.FullName, Libc.ReadOnly);
+        Libc.Demand(Libc.Fsync(file), $"write {entry.FullName}");
+    }
+
+    private static void Discard(string directory)
+    {
+        if (Directory.Exists(directory))
+            Directory.Delete(directory, recursive: true);
+    }
+}

@@ -1,0 +1,88 @@
+using Crux.Picket.Protocol;
+
+namespace Crux.Picket.Launching;
+
+/// <summary>Computes the arguments and the environment of an instance's processes. It does no IO.</summary>
+/// <param name="artifact">The unpacked artifact; null if there is none.</param>
+/// <param name="socket">The node's socket, as the instance sees it.</param>
+internal sealed class CommandLine(StoredSpec stored, InstanceFolder folder, string? artifact, string socket, DotnetRuntime runtime)
+{
+    private readonly InstanceSpec _spec = stored.Start.Spec;
+    private readonly Dictionary<string, string> _variables = Variables(stored.Start.Spec, folder.Work, stored.Start.NodeName, stored.Start.NodeAddress, stored.Ports);
+
+    /// <summary>What <c>${…}</c> may stand for.</summary>
+    public static Dictionary<string, string> Variables(InstanceSpec spec, string directory, string nodeName, string nodeAddress, IDictionary<string, int> ports) =>
+        new(ports.Select(port => KeyValuePair.Create($"port.{port.Key}", $"{port.Value}")))
+        {
+            ["dir"] = directory,
+            ["node.name"] = nodeName,
+            ["node.address"] = nodeAddress,
+            ["instance.index"] = $"{spec.Index}",
+        };
+
+    public static string PortVariable(string name) => $"CRUX_PORT_{name.ToUpperInvariant().Replace('-', '_').Replace('.', '_')}";
+
+    /// <summary>The instance's own process.</summary>
+    /// <exception cref="InstanceRefusedException">The program can't be located.</exception>
+    public Invocation Main(int run)
+    {
+        if (_spec.Function.Length == 0)
+            return Program(_spec.Command, run);
+        var assembly = Locate(Expand(_spec.Command[0]));
+        return new([runtime.Fulcrum, "plugin-host", assembly, _spec.Function, "--", .. _spec.Command.Skip(1).Select(Expand)], Environment(run), assembly);
+    }
+
+    /// <summary>The process of its exec check.</summary>
+    /// <exception cref="InstanceRefusedException">The program can't be located.</exception>
+    public Invocation Check(int run) => Program(_spec.Check.Command, run);
+
+    private Invocation Program(IList<Template> command, int run)
+    {
+        string[] arguments = [Locate(Expand(command[0])), .. command.Skip(1).Select(Expand)];
+        if (!arguments[0].EndsWith(".dll", StringComparison.OrdinalIgnoreCase))
+            return new(arguments, Environment(run));
+        return runtime.Root is { } root
+            ? new([Path.Combine(root, "dotnet"), .. arguments], Environment(run), arguments[0])
+            : throw new InstanceRefusedException("This machine has no .NET runtime. Install the ASP.NET Core runtime, or publish the program with --self-contained.");
+    }
+
+    private string Locate(string program)
+    {
+        if (Path.IsPathRooted(program))
+            return program;
+        if (artifact is null)
+            throw new InstanceRefusedException($"'{program}' is not an absolute path, and the instance has no artifact. Write the full path, or publish the program.");
+        var path = Path.GetFullPath(program, artifact);
+        return path.StartsWith(artifact + "/", StringComparison.Ordinal) ? path : throw new InstanceRefusedException($"'{program}' is outside the artifact. Name a file in it.");
+    }
+
+    private string Expand(Template? template) => string.Concat((template ?? new()).Parts.Select(part => part.HasVariable ? _variables[part.Variable] : part.Literal));
+
+    private Dictionary<string, string> Environment(int run)
+    {
+        var variables = new Dictionary<string, string>
+        {
+            ["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+            ["LANG"] = "C.UTF-8",
+            ["HOME"] = folder.Work,
+            ["TMPDIR"] = folder.Temp,
+            ["USER"] = _spec.Instance,
+            ["CRUX_INSTANCE"] = _spec.Instance,
+            ["CRUX_INSTANCE_INDEX"] = $"{_spec.Index}",
+            ["CRUX_NODE_NAME"] = stored.Start.NodeName,
+            ["CRUX_NODE_ADDRESS"] = stored.Start.NodeAddress,
+            ["CRUX__SOCKET"] = socket,
+            ["CRUX__CLIENTNAME"] = _spec.Instance,
+        };
+        if (runtime.Root is not null)
+            variables["DOTNET_ROOT"] = runtime.Root;
+        if (artifact is not null)
+            (variables["CRUX_ARTIFACT_DIR"], variables["CRUX__ARTIFACT"]) = (artifact, _spec.Artifact);
+        foreach (var (name, number) in stored.Ports)
+            variables[PortVariable(name)] = $"{number}";
+        foreach (var variable in _spec.Environment)
+            variables[variable.Name] = Expand(variable.Value);
+        variables["CRUX__INSTANCEID"] = RegistryId.Of(stored.User, run);
+        return variables;
+    }
+}

@@ -1,0 +1,36 @@
+using System.Text;
+using Crux.Picket.Linux;
+using Microsoft.Win32.SafeHandles;
+
+namespace Crux.Picket.Launching;
+
+/// <summary>Runs the process of an exec check to its end.</summary>
+internal static class ExecCheck
+{
+    /// <summary>So much of a failed check's output goes into its reason.</summary>
+    private const int MaxOutputBytes = 200;
+
+    /// <summary>Returns why the check failed, or null if it exited with 0 in time.</summary>
+    public static unsafe string? Run(Func<SafeFileHandle, ProcessHandle> start, TimeSpan timeout)
+    {
+        var ends = stackalloc int[2];
+        Libc.Demand(Libc.Pipe(ends, Libc.CloseOnExec), "create a pipe");
+        using var reader = new SafeFileHandle(ends[0], ownsHandle: true);
+        using var writer = new SafeFileHandle(ends[1], ownsHandle: true);
+        using var process = start(writer);
+        var output = new List<byte>();
+        var buffer = new byte[4096];
+        var deadline = Libc.BootMs + (long)timeout.TotalMilliseconds;
+        while (Libc.BootMs < deadline && Poller.Wait([process.Handle.Number(), reader.Number()], TimeSpan.FromMilliseconds(deadline - Libc.BootMs)).Contains(reader.Number()))
+            output.AddRange(buffer.AsSpan(0, Math.Clamp((int)Libc.Read(reader, buffer, buffer.Length), 0, MaxOutputBytes - output.Count)));
+        var exited = process.WaitForExit(TimeSpan.Zero);
+        // Its process group. The number can't be reused before the process is reaped.
+        Libc.Kill(-process.Pid, Libc.SigKill);
+        process.WaitForExit(TimeSpan.MaxValue);
+        var status = process.Reap();
+        if (!exited)
+            return $"no result within {timeout.TotalSeconds:0.#} s";
+        var text = Encoding.UTF8.GetString([.. output]).ReplaceLineEndings(" ").Trim();
+        return status == 0 ? null : Lifecycle.Describe(status, outOfMemory: false) + (text.Length > 0 ? $": {text}" : "");
+    }
+}

@@ -1,0 +1,294 @@
+using Crux.Picket.Linux;
+using Crux.Picket.Protocol;
+using Microsoft.Win32.SafeHandles;
+
+namespace Crux.Picket.Launching;
+
+/// <summary>One instance in the launcher. It starts and ends processes as <see cref="Lifecycle"/> decides, and records each change.</summary>
+/// <remarks>Thread-safe. Only the supervisor's loop calls <see cref="Step"/>, which alone closes the descriptors that the loop polls.</remarks>
+internal sealed class Instance
+{
+    private const int LastOutputBytes = 2048;
+
+    // Between two looks at processes that were killed, and between two batches of output.
+    private const int PauseMs = 10;
+
+    private readonly Lock _gate = new();
+    private readonly LauncherSite _site;
+    private readonly InstanceState _state;
+    private readonly Sandbox _sandbox;
+    private readonly OutputLog _log;
+    private readonly InstanceSpec _summary;
+    private readonly Action _changed;
+    private volatile ProcessTree? _tree;
+    private volatile InstanceView _view = new();
+    private (int? Status, bool OutOfMemory)? _exit;
+    private long _leaseMs;
+    private long _pumpAtMs;
+    private int _checking;
+
+    /// <param name="changed">Called after each change of <see cref="View"/>.</param>
+    public Instance(LauncherSite site, StoredSpec stored, InstanceFolder folder, InstanceState state, Action changed)
+    {
+        (_site, Stored, Folder, _state, _changed, _leaseMs) = (site, stored, folder, state, changed, state.LeaseBootMs);
+        (_sandbox, _log, _summary) = (new Sandbox(site, stored, folder), new OutputLog(folder.Root), Spec.Clone());
+        _summary.Command.Clear();
+        _summary.Environment.Clear();
+        _summary.Check?.Command.Clear();
+        (state.Version, state.User) = (Wire.Version, stored.User);
+        state.Ports.Clear();
+        state.Ports.Add(stored.Ports);
+    }
+
+    public StoredSpec Stored { get; }
+
+    public InstanceSpec Spec => Stored.Start.Spec;
+
+    public InstanceFolder Folder { get; }
+
+    /// <summary>A copy that never changes. Reading it takes no lock.</summary>
+    public InstanceView View => _view;
+
+    /// <summary>The running processes. Reading it takes no lock.</summary>
+    public ProcessTree? Tree => _tree;
+
+    public long LeaseMs => Volatile.Read(ref _leaseMs);
+
+    private uint? OwnUser => _site.Isolation.Users ? Stored.User : null;
+
+    /// <summary>Takes over from an earlier launcher.</summary>
+    public void Adopt()
+    {
+        if (_state.BootId != ProcessStat.BootId)
+        {
+            if (_state.Phase != InstancePhase.Stopped)
+                (_state.LastExit, _state.StoppedUnixMs) = ("the machine restarted", DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+            (_state.Phase, _state.Pid, _state.LeaseBootMs, _leaseMs) = (InstancePhase.Stopped, 0, 0, 0);
+        }
+        if ((_tree = ProcessTree.Adopt(_state)) is not null)
+            _log.Open(OwnUser);
+        Publish();
+    }
+
+    /// <summary>Starts the first process, unless it must wait for a lease.</summary>
+    /// <exception cref="InstanceRefusedException">The program or its check can't be run.</exception>
+    /// <exception cref="IOException">The machine refuses.</exception>
+    public void Begin()
+    {
+        if (Spec.Check?.Kind == CheckKind.Exec)
+            _sandbox.Verify(_sandbox.Commands.Check(_state.Runs));
+        if (Lifecycle.MayRun(Spec, LeaseMs, Libc.BootMs))
+        {
+            Spawn();
+        }
+        else
+        {
+            _sandbox.Verify(_sandbox.Commands.Main(_state.Runs));
+            _state.Phase = InstancePhase.NoLease;
+            Write();
+        }
+        Publish();
+    }
+
+    public void Stop()
+    {
+        lock (_gate)
+        {
+            if (_state.Phase is InstancePhase.Stopping or InstancePhase.Stopped)
+                return;
+            (_state.Phase, _state.DueBootMs) = (InstancePhase.Stopping, Libc.BootMs + (Spec.StopWithinMs > 0 ? Spec.StopWithinMs : Lifecycle.DefaultStopMs));
+            Save();
+            _tree?.Terminate();
+        }
+    }
+
+    public void ExtendLease(long untilMs)
+    {
+        // Before the lock, which a slow disk may hold.
+        for (long seen; (seen = LeaseMs) < untilMs && Interlocked.CompareExchange(ref _leaseMs, untilMs, seen) != seen;)
+            Thread.Yield();
+        lock (_gate)
+            TryWrite();
+    }
+
+    public LogChunk ReadLog(LogCall call)
+    {
+        lock (_gate)
+        {
+            _log.Pump();
+            var chunk = _log.Read(call);
+            chunk.Closed = _state.Phase == InstancePhase.Stopped;
+            return chunk;
+        }
+    }
+
+    /// <summary>Runs the exec check once. Returns why it failed, or null.</summary>
+    public string? Check()
+    {
+        if (Interlocked.Exchange(ref _checking, 1) == 1)
+            return "the previous check is still running";
+        try
+        {
+            return ExecCheck.Run(StartCheck, CheckTimes.Timeout(Spec.Check ?? new()));
+        }
+        finally
+        {
+            Volatile.Write(ref _checking, 0);
+        }
+    }
+
+    /// <summary>Does what is due, adds the descriptors to wait for to <paramref name="watched"/>, and returns when it is due next.</summary>
+    public long Step(long now, HashSet<int> ready, List<int> watched)
+    {
+        lock (_gate)
+        {
+            if (_log.Pipe is { } output && ready.Contains(output.Number()))
+            {
+                _log.Pump();
+                _pumpAtMs = now + PauseMs;
+            }
+            if (_tree is { } tree)
+                Supervise(tree, now, ready);
+            if (_tree is null)
+                Advance(now);
+            var due = _exit is not null ? now + PauseMs
+                : _state.Phase is InstancePhase.Backoff or InstancePhase.Stopping ? Math.Max(_state.DueBootMs, now + PauseMs)
+                : long.MaxValue;
+            if (_exit is null && _tree?.Main is { } main)
+                watched.Add(main.Handle.Number());
+            if (_log.Pipe is { } pipe && now >= _pumpAtMs)
+                watched.Add(pipe.Number());
+            return now < _pumpAtMs ? Math.Min(due, _pumpAtMs) : due;
+        }
+    }
+
+    private void Supervise(ProcessTree tree, long now, HashSet<int> ready)
+    {
+        // A descriptor's number may have been reused since the poll, so the handle is asked again.
+        if (_exit is null && (tree.Main is null || (ready.Contains(tree.Main.Handle.Number()) && tree.Main.WaitForExit(TimeSpan.Zero))))
+            _exit = (tree.Main?.Reap(), tree.Cgroup.RanOutOfMemory);
+        if (_exit is not { } exit)
+        {
+            if (_state.Phase == InstancePhase.Stopping && now >= _state.DueBootMs)
+                tree.Kill();
+            return;
+        }
+        if (tree.Kill() || !tree.Cgroup.TryRemove())
+            return;
+        _log.Pump(OutputLog.PipeBytes);
+        _log.Dispose();
+        tree.Dispose();
+        (_tree, _exit) = (null, null);
+        _state.LastOutput = _log.Last(LastOutputBytes);
+        Ended(tree.LeaseEnded ? "stopped: its lease ran out" : Lifecycle.Describe(exit.Status, exit.OutOfMemory), exit.Status == 0, tree.LeaseEnded, now);
+    }
+
+    private void Advance(long now)
+    {
+        if (_state.Phase == InstancePhase.Stopping)
+        {
+            Ended(_state.LastExit, succeeded: true, leaseEnded: false, now);
+            return;
+        }
+        var mayRun = Lifecycle.MayRun(Spec, LeaseMs, now);
+        if (_state.Phase == InstancePhase.NoLease ? !mayRun : _state.Phase != InstancePhase.Backoff || now < _state.DueBootMs)
+            return;
+        if (!mayRun)
+        {
+            _state.Phase = InstancePhase.NoLease;
+            Save();
+            return;
+        }
+        try
+        {
+            _state.Restarts += _state.Phase == InstancePhase.Backoff ? 1 : 0;
+            Spawn();
+            Publish();
+        }
+        catch (Exception problem) when (problem is InstanceRefusedException or IOException or UnauthorizedAccessException)
+        {
+            _state.StartedBootMs = now;
+            Ended($"could not start: {problem.Message}", succeeded: false, leaseEnded: false, now);
+        }
+    }
+
+    private void Ended(string how, bool succeeded, bool leaseEnded, long now)
+    {
+        _state.LastExit = how;
+        Lifecycle.Exited(Spec, _state, succeeded, leaseEnded, now);
+        if (_state.Phase == InstancePhase.Stopped)
+            _state.StoppedUnixMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        Save();
+    }
+
+    private void Spawn()
+    {
+        var cgroup = _site.Isolation.Cgroups.For(Stored.User);
+        try
+        {
+            _log.Open(OwnUser);
+            using var output = _log.OpenWriter();
+            var main = _sandbox.Start("main", _sandbox.Commands.Main(++_state.Runs), output, process =>
+            {
+                (_state.Phase, _state.Pid, _state.StartTicks) = (InstancePhase.Starting, process.Pid, process.StartTicks);
+                (_state.StartedBootMs, _state.StartedUnixMs) = (Libc.BootMs, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+                _state.Cgroups.Clear();
+                _state.Cgroups.Add(cgroup.Directories);
+                Write();
+                _site.Isolation.Cgroups.Prepare();
+                cgroup.Create(Spec.CpuMillis, Spec.MemoryBytes);
+                cgroup.Add(process.Pid);
+                if (!Lifecycle.MayRun(Spec, LeaseMs + Lifecycle.LeaseKillMs, Libc.BootMs))
+                    throw new IOException("The lease ran out during the start.");
+            });
+            _tree = new ProcessTree(main, cgroup, OwnUser);
+        }
+        catch
+        {
+            cgroup.TryRemove();
+            _log.Dispose();
+            throw;
+        }
+    }
+
+    private ProcessHandle StartCheck(SafeFileHandle output)
+    {
+        lock (_gate)
+        {
+            if (_tree is not { } tree || _exit is not null || Spec.Check?.Kind != CheckKind.Exec)
+                throw new InstanceRefusedException("the instance is not running");
+            return _sandbox.Start("check", _sandbox.Commands.Check(_state.Runs), output, process => tree.Cgroup.Add(process.Pid));
+        }
+    }
+
+    private void Save()
+    {
+        TryWrite();
+        Publish();
+    }
+
+    // A full disk must not keep an instance from stopping.
+    private void TryWrite()
+    {
+        try
+        {
+            Write();
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            _site.Log($"Can't record the state of {Spec.Id}: {problem.Message}");
+        }
+    }
+
+    private void Write()
+    {
+        (_state.BootId, _state.LeaseBootMs) = (ProcessStat.BootId, LeaseMs);
+        Folder.WriteState(_state);
+    }
+
+    private void Publish()
+    {
+        _view = new InstanceView { Spec = _summary, State = _state.Clone() };
+        _changed();
+    }
+}

@@ -1,0 +1,181 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Crux.Picket.Protocol;
+
+namespace Crux.Picket.Launching;
+
+/// <summary>The launcher's instances, with the uid, ports, artifact and folder of each.</summary>
+/// <remarks>Thread-safe.</remarks>
+/// <param name="changed">Called after each change.</param>
+internal sealed class InstanceTable(LauncherSite site, Action changed)
+{
+    /// <summary>With so many instances that are not stopped, a start is refused.</summary>
+    public const int MaxInstances = 1_000;
+
+    /// <summary>So many stopped instances are remembered; the oldest are removed with their logs and folders.</summary>
+    public const int MaxStopped = 64;
+
+    private const int MaxUserDraws = 10_000;
+
+    private readonly ConcurrentDictionary<string, Instance> _instances = new();
+    private readonly HashSet<uint> _users = [];
+    private readonly KeyedLock _ids = new();
+    private readonly PortPool _ports = PortPool.ForThisMachine();
+
+    public IEnumerable<Instance> All => _instances.Select(pair => pair.Value);
+
+    public Instance? Find(string id) => _instances.GetValueOrDefault(id);
+
+    /// <summary>Reads the instances of an earlier launcher.</summary>
+    public void Load()
+    {
+        foreach (var folder in Directory.GetDirectories(site.Instances).Select(path => new InstanceFolder(path)))
+        {
+            try
+            {
+                Load(folder);
+            }
+            catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+            {
+                site.Log($"Skipped {folder.Root}: {problem.Message}");
+            }
+        }
+    }
+
+    /// <summary>Starts an instance unless its id is known and not stopped.</summary>
+    /// <param name="archive">Enumerated only if the artifact is not unpacked yet.</param>
+    /// <param name="announce">Gets the uid before the first process starts.</param>
+    /// <exception cref="InstanceRefusedException">The instance can't run here.</exception>
+    public void Start(StartCall call, IEnumerable<ReadOnlyMemory<byte>> archive, Action<uint> announce)
+    {
+        var spec = call.Spec ??= new();
+        if (SpecRules.FindProblem(spec) is { } problem)
+            throw new InstanceRefusedException(problem);
+        if (!IPAddress.TryParse(call.NodeAddress, out var address) || $"{call.NodeName}{call.Socket}{call.SocketFolder}".Contains('\0'))
+            throw new InstanceRefusedException("The node's name, address or socket is not valid.");
+        using var held = _ids.Enter(spec.Id);
+        var previous = Find(spec.Id);
+        if (previous is { View.State.Phase: not InstancePhase.Stopped })
+            return;
+        if (All.Count(instance => instance.View.State.Phase != InstancePhase.Stopped) >= MaxInstances)
+            throw new InstanceRefusedException($"This node has {MaxInstances} instances, which is the limit. Add nodes.");
+        site.Artifacts.Ensure(spec, archive);
+        if (previous is not null && (previous.Spec.Artifact, previous.Spec.Instance) != (spec.Artifact, spec.Instance))
+        {
+            Forget(previous);
+            previous = null;
+        }
+        _ports.Release(spec.Id);
+        Create(call, address, previous, announce);
+        changed();
+    }
+
+    /// <summary>Waits for a start of the same id that is under way.</summary>
+    public void Stop(string id)
+    {
+        using var held = _ids.Enter(id);
+        Find(id)?.Stop();
+    }
+
+    /// <summary>Releases the ports of a stopped instance.</summary>
+    public void Release(Instance instance)
+    {
+        using var held = _ids.TryEnter(instance.Spec.Id);
+        if (held is not null && Find(instance.Spec.Id) == instance)
+            _ports.Release(instance.Spec.Id);
+    }
+
+    /// <summary>Removes the stopped instances beyond <see cref="MaxStopped"/>.</summary>
+    public void Trim()
+    {
+        foreach (var old in All.Where(it => it.View.State.Phase == InstancePhase.Stopped).OrderByDescending(it => it.View.State.StoppedUnixMs).Skip(MaxStopped))
+        {
+            using var held = _ids.TryEnter(old.Spec.Id);
+            if (held is not null && Find(old.Spec.Id) == old)
+                Forget(old);
+        }
+    }
+
+    public void SweepArtifacts() =>
+        site.Artifacts.Sweep(All.Where(it => it.View.State.Phase != InstancePhase.Stopped).Select(it => site.Artifacts.PathOf(it.Spec)).OfType<string>().ToHashSet());
+
+    private void Load(InstanceFolder folder)
+    {
+        if (folder.ReadSpec() is not { } stored)
+        {
+            folder.Delete();
+            return;
+        }
+        var instance = new Instance(site, stored, folder, folder.ReadState(), changed);
+        instance.Adopt();
+        _users.Add(stored.User);
+        _instances[instance.Spec.Id] = instance;
+        if (instance.View.State.Phase != InstancePhase.Stopped)
+            _ports.Restore(instance.Spec, IPAddress.Parse(stored.Start.NodeAddress), stored.Ports);
+    }
+
+    private void Create(StartCall call, IPAddress address, Instance? previous, Action<uint> announce)
+    {
+        var folder = new InstanceFolder(Path.Combine(site.Instances, call.Spec.Id));
+        var stored = new StoredSpec { Version = Wire.Version, Start = call, User = previous?.Stored.User ?? DrawUser() };
+        try
+        {
+            if (previous is null)
+                folder.Delete();
+            stored.Ports.Add(_ports.Assign(call.Spec, address, previous?.Stored.Ports));
+            announce(stored.User);
+            folder.Create(stored, site.Artifacts.PathOf(call.Spec), site.Isolation.Users);
+            var before = previous?.View.State ?? new();
+            var state = new InstanceState { Runs = before.Runs, LastExit = before.LastExit, LastOutput = before.LastOutput, LeaseBootMs = call.LeaseBootMs };
+            var instance = new Instance(site, stored, folder, state, changed);
+            instance.Begin();
+            _instances[call.Spec.Id] = instance;
+        }
+        catch
+        {
+            _ports.Release(call.Spec.Id);
+            if (previous is null)
+                Discard(folder, stored.User);
+            else
+                folder.WriteState(previous.View.State);
+            throw;
+        }
+    }
+
+    private uint DrawUser()
+    {
+        lock (_users)
+        {
+            for (var draws = 0; draws < MaxUserDraws; draws++)
+            {
+                // The cgroup shows that another launcher on this machine uses the number.
+                var user = Isolation.DrawUser();
+                if (!site.Isolation.Cgroups.For(user).Exists && _users.Add(user))
+                    return user;
+            }
+        }
+        throw new InstanceRefusedException("All uids that are reserved for instances are in use on this machine. Add nodes.");
+    }
+
+    private void Forget(Instance instance)
+    {
+        _instances.TryRemove(instance.Spec.Id, out _);
+        _ports.Release(instance.Spec.Id);
+        changed();
+        Discard(instance.Folder, instance.Stored.User);
+    }
+
+    private void Discard(InstanceFolder folder, uint user)
+    {
+        try
+        {
+            folder.Delete();
+            lock (_users)
+                _users.Remove(user);
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            site.Log($"Can't remove {folder.Root}: {problem.Message}");
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using Crux.Node.Systems;
+using Crux.Picket.Linux;
+
+namespace Crux.Picket.Launching;
+
+/// <summary>The means of isolation that the launcher has on this machine.</summary>
+/// <param name="Users">Whether each instance gets its own uid.</param>
+/// <param name="Mounts">Whether each instance gets its own mount namespace.</param>
+internal sealed record Isolation(bool Users, bool Mounts, CgroupTree Cgroups)
+{
+    /// <summary>The gid that may open the node's socket. It is the first id of the reserved range; no instance has it as its uid.</summary>
+    public uint Group => Users ? InstanceUsers.Range.First : 0;
+
+    /// <summary>The mode of a directory that holds the folders of several instances. Without mount namespaces, instances must be able to pass through.</summary>
+    public UnixFileMode ParentMode => Users && !Mounts ? Modes.Searchable : Modes.Private;
+
+    public IEnumerable<string> Warnings
+    {
+        get
+        {
+            if (!Users)
+            {
+                yield return "Instances run as the same user as fulcrum, so they can read the node's key, use any service name and signal each other. "
+                    + "To isolate them, run the launcher as root: 'systemctl enable --now fulcrum-launcher'.";
+            }
+            if (!Cgroups.Limits)
+                yield return "The cpu and memory limits of instances are not enforced, because the launcher can't create cgroups with these controllers. Check 'findmnt -t cgroup,cgroup2'.";
+        }
+    }
+
+    /// <summary>Probes the machine. If it can switch users, it also drops this process's supplementary groups.</summary>
+    public static unsafe Isolation Find()
+    {
+        var users = Libc.EffectiveUser() == 0 && InstanceUsers.Range.Count > 0 && Libc.SetGroups(0, null) == 0;
+        return new(users, users && MountView.IsAvailable(), CgroupTree.Find());
+    }
+
+    /// <summary>A random number of the reserved range, so that launchers on one machine need no common table and a uid is rarely used twice.</summary>
+    public static uint DrawUser()
+    {
+        var (first, count) = InstanceUsers.Range.Count > 0 ? InstanceUsers.Range : (0x7800_0000u, 0x07FE_0000u);
+        return first + 1 + (uint)Random.Shared.NextInt64(count - 1);
+    }
+}

@@ -1,0 +1,195 @@
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Crux.Node.Security;
+using Crux.Picket.Linux;
+using Crux.Picket.Protocol;
+
+namespace Crux.Picket.Launching;
+
+/// <summary>Serves the launcher's socket, with one thread for each call. Only root and the node's user may connect.</summary>
+internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
+{
+    /// <summary>Further connections wait in the kernel.</summary>
+    private const int MaxCalls = 256;
+
+    private const int SocketLevel = 1, PeerCredentials = 17;
+
+    private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan HangUpPeriod = TimeSpan.FromSeconds(1);
+
+    private readonly object _places = new();
+    private int _calls;
+    private int _starts;
+    private volatile bool _shuttingDown;
+    private volatile bool _isShutDown;
+
+    /// <summary>Whether anybody is connected. A running node always is.</summary>
+    public bool HasClients => Volatile.Read(ref _calls) > 0;
+
+    /// <summary>Whether a shutdown has stopped all instances.</summary>
+    public bool IsShutDown => _isShutDown;
+
+    /// <summary>Binds the socket and serves it on a background thread until the process ends.</summary>
+    public void Start()
+    {
+        var path = Path.Combine(site.Folder, Wire.SocketName);
+        File.Delete(path);
+        // Never closed: .NET deletes a socket's path when it disposes the socket, and this path goes through the descriptor.
+        var folder = Libc.Open(site.Folder, Libc.PathOnly);
+        var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        listener.Bind(Wire.EndPoint(folder));
+        File.SetUnixFileMode(path, DurableFile.OwnerOnly);
+        Libc.Demand(Libc.ChangeOwner(path, site.NodeUser, uint.MaxValue), $"change the owner of {path}");
+        listener.Listen();
+        Launcher.Background(() =>
+        {
+            using (folder)
+            using (listener)
+                Accept(listener);
+        });
+    }
+
+    private static IEnumerable<ReadOnlyMemory<byte>> ReceiveArchive(NetworkStream stream)
+    {
+        stream.Write(Wire.Frame(new Reply { SendArtifact = true }));
+        while (Wire.ReadRequest(stream).Chunk is { IsEmpty: false } chunk)
+            yield return chunk.Memory;
+    }
+
+    private static void Announce(NetworkStream stream, uint user)
+    {
+        stream.Write(Wire.Frame(new Reply { User = user }));
+        if (!Wire.ReadRequest(stream).Proceed)
+            throw new InstanceRefusedException("The node cancelled the start.");
+    }
+
+    private void Accept(Socket listener)
+    {
+        while (true)
+        {
+            var connection = listener.Accept();
+            lock (_places)
+            {
+                while (_calls >= MaxCalls)
+                    Monitor.Wait(_places);
+                _calls++;
+            }
+            Launcher.Background(() => Serve(connection));
+        }
+    }
+
+    private void Serve(Socket connection)
+    {
+        try
+        {
+            using var stream = new NetworkStream(connection, ownsSocket: true);
+            stream.ReadTimeout = stream.WriteTimeout = (int)PeerTimeout.TotalMilliseconds;
+            Span<uint> credentials = stackalloc uint[3];
+            connection.GetRawSocketOption(SocketLevel, PeerCredentials, MemoryMarshal.AsBytes(credentials));
+            if (credentials[1] != 0 && credentials[1] != site.NodeUser)
+                return;
+            var request = Wire.ReadRequest(stream);
+            stream.Write(Wire.Frame(TryAnswer(request, stream)));
+            _isShutDown |= request.Shutdown && _shuttingDown;
+        }
+        catch (Exception problem) when (problem is IOException or SocketException)
+        {
+            // The caller has gone, or does not speak the protocol.
+        }
+        finally
+        {
+            lock (_places)
+            {
+                _calls--;
+                Monitor.Pulse(_places);
+            }
+        }
+    }
+
+    private Reply TryAnswer(Request request, NetworkStream stream)
+    {
+        try
+        {
+            return request.Version == Wire.Version
+                ? Answer(request, stream)
+                : new() { Problem = $"The launcher speaks protocol version {Wire.Version}, not {request.Version}. Run 'systemctl restart fulcrum-launcher fulcrum'." };
+        }
+        catch (Exception problem) when (problem is not OutOfMemoryException)
+        {
+            // No call may end the launcher: it enforces leases.
+            return new() { Problem = problem is InstanceRefusedException ? problem.Message : $"The launcher failed: {problem.Message}" };
+        }
+    }
+
+    private Reply Answer(Request request, NetworkStream stream)
+    {
+        switch (request.CallCase)
+        {
+            case Request.CallOneofCase.Watch:
+                Watch(stream);
+                break;
+            case Request.CallOneofCase.Start:
+                Start(request.Start, stream);
+                break;
+            case Request.CallOneofCase.Stop:
+                supervisor.Table.Stop(request.Stop);
+                break;
+            case Request.CallOneofCase.Lease:
+                supervisor.Table.Find(request.Lease.Id)?.ExtendLease(request.Lease.UntilBootMs);
+                supervisor.Wake();
+                break;
+            case Request.CallOneofCase.Log:
+                return new() { Log = supervisor.Table.Find(request.Log.Id)?.ReadLog(request.Log) ?? new() { Closed = true } };
+            case Request.CallOneofCase.Check:
+                return new() { Problem = supervisor.Table.Find(request.Check) is { } instance ? instance.Check() ?? "" : "the instance is not running" };
+            case Request.CallOneofCase.Shutdown:
+                ShutDown();
+                break;
+            default:
+                return new() { Problem = "The launcher does not know this call. Run 'systemctl restart fulcrum-launcher'." };
+        }
+        return new() { Revision = supervisor.Revision };
+    }
+
+    private void Start(StartCall call, NetworkStream stream)
+    {
+        Interlocked.Increment(ref _starts);
+        try
+        {
+            if (_shuttingDown)
+                throw new InstanceRefusedException("The machine is shutting down.");
+            supervisor.Table.Start(call, ReceiveArchive(stream), user => Announce(stream, user));
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _starts);
+        }
+    }
+
+    // A watcher sends nothing, so a readable socket means that it has closed the connection.
+    private void Watch(NetworkStream stream)
+    {
+        for (var seen = 0L; !stream.Socket.Poll(TimeSpan.Zero, SelectMode.SelectRead);)
+        {
+            if (!supervisor.WaitForChange(seen, HangUpPeriod))
+                continue;
+            var snapshot = supervisor.Snapshot();
+            stream.Write(Wire.Frame(new Reply { Snapshot = snapshot }));
+            seen = snapshot.Revision;
+        }
+    }
+
+    private void ShutDown()
+    {
+        _shuttingDown = true;
+        while (true)
+        {
+            var (seen, starts) = (supervisor.Revision, Interlocked.Add(ref _starts, 0));
+            foreach (var instance in supervisor.Table.All.OrderByDescending(instance => instance.View.State.StartedBootMs))
+                instance.Stop();
+            if (starts == 0 && !supervisor.IsBusy)
+                return;
+            supervisor.WaitForChange(seen, HangUpPeriod);
+        }
+    }
+}

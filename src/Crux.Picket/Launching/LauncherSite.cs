@@ -1,0 +1,12 @@
+namespace Crux.Picket.Launching;
+
+/// <summary>What all parts of one launcher share.</summary>
+/// <param name="Folder">The real path of its state folder.</param>
+/// <param name="NodeUser">The uid that runs <c>fulcrum</c>.</param>
+/// <param name="Log">Takes one line for the launcher's own log.</param>
+internal sealed record LauncherSite(string Folder, uint NodeUser, Isolation Isolation, DotnetRuntime Runtime, ArtifactStore Artifacts, Action<string> Log)
+{
+    public string Instances => InstancesIn(Folder);
+
+    public static string InstancesIn(string folder) => Path.Combine(folder, "instances");
+}

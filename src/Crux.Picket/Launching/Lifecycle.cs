@@ -1,0 +1,57 @@
+using Crux.Picket.Protocol;
+
+namespace Crux.Picket.Launching;
+
+/// <summary>Decides what follows an exit, and when a lease allows a process to run. It does no IO. Times are milliseconds of CLOCK_BOOTTIME.</summary>
+internal static class Lifecycle
+{
+    public const int FirstBackoffMs = 250, MaxBackoffMs = 30_000;
+
+    /// <summary>A run of this length resets the back-off.</summary>
+    public const int StableMs = 10_000;
+
+    /// <summary>An exclusive instance gets SIGTERM and SIGKILL this long before its lease ends.</summary>
+    public const int LeaseTermMs = 1_000, LeaseKillMs = 250;
+
+    /// <summary>From SIGTERM to SIGKILL if the spec does not say.</summary>
+    public const int DefaultStopMs = 10_000;
+
+    /// <summary>Whether the launcher has, or will have, a process for an instance in this phase without being asked again.</summary>
+    public static bool IsActive(InstancePhase phase) => phase is InstancePhase.Starting or InstancePhase.Backoff or InstancePhase.Stopping;
+
+    public static bool MayRun(InstanceSpec spec, long leaseMs, long now) => !spec.Exclusive || now < leaseMs - LeaseTermMs;
+
+    /// <summary>Moves <paramref name="state"/> to the phase that follows the exit of all its processes.</summary>
+    /// <param name="leaseEnded">Whether the launcher ended the process because its lease ran out.</param>
+    public static void Exited(InstanceSpec spec, InstanceState state, bool succeeded, bool leaseEnded, long now)
+    {
+        (state.Pid, state.StartTicks) = (0, 0);
+        state.Failures = now - state.StartedBootMs >= StableMs ? 0 : state.Failures;
+        state.Phase = (state.Phase, spec.Restart, succeeded) switch
+        {
+            (InstancePhase.Stopping, _, _) => InstancePhase.Stopped,
+            _ when leaseEnded => InstancePhase.NoLease,
+            (_, RestartPolicy.Never or RestartPolicy.OnFailure, true) => InstancePhase.Exited,
+            (_, RestartPolicy.Never, false) => InstancePhase.Failed,
+            _ => InstancePhase.Backoff,
+        };
+        if (state.Phase == InstancePhase.Backoff)
+            state.DueBootMs = now + Math.Min(MaxBackoffMs, FirstBackoffMs << Math.Min(state.Failures++, 16));
+    }
+
+    /// <summary>Describes a wait status for people.</summary>
+    public static string Describe(int? waitStatus, bool outOfMemory) => waitStatus switch
+    {
+        not 0 when outOfMemory => "killed: out of memory",
+        null => "exited while the launcher was not its parent; exit code unknown",
+        { } status when (status & 0x7F) == 0 => $"exit code {(status >> 8) & 0xFF}",
+        { } status => (status & 0x7F) switch
+        {
+            6 => "killed by signal 6 (SIGABRT)",
+            9 => "killed by signal 9 (SIGKILL)",
+            11 => "killed by signal 11 (SIGSEGV)",
+            15 => "killed by signal 15 (SIGTERM)",
+            var signal => $"killed by signal {signal}",
+        },
+    };
+}

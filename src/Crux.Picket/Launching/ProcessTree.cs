@@ -1,0 +1,45 @@
+using Crux.Node.Systems;
+using Crux.Picket.Linux;
+using Crux.Picket.Protocol;
+
+namespace Crux.Picket.Launching;
+
+/// <summary>All processes of one run of an instance. They are found by cgroup, or else by uid, or else by session.</summary>
+/// <remarks>Thread-safe.</remarks>
+/// <param name="main">Null if it exited while no launcher ran.</param>
+/// <param name="user">Null if the instance has no uid of its own.</param>
+internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user) : IDisposable
+{
+    private volatile bool _leaseEnded;
+
+    public ProcessHandle? Main => main;
+
+    public Cgroup Cgroup => cgroup;
+
+    /// <summary>Whether it was told to stop because its lease ran out.</summary>
+    public bool LeaseEnded { get => _leaseEnded; set => _leaseEnded = value; }
+
+    /// <summary>Finds the processes that an earlier launcher recorded. Null if none was running, or if the machine has restarted since.</summary>
+    public static ProcessTree? Adopt(InstanceState state) => state.BootId != ProcessStat.BootId || state.Pid == 0
+        ? null
+        : new(ProcessHandle.Adopt(state.Pid, state.StartTicks), new Cgroup([.. state.Cgroups]), Libc.EffectiveUser() == 0 && InstanceUsers.IsInstance(state.User) ? state.User : null);
+
+    /// <summary>Sends SIGTERM to the main process, which should stop its children.</summary>
+    public void Terminate() => main?.Signal(Libc.SigTerm);
+
+    /// <summary>Sends SIGKILL to all. Returns whether any was still alive.</summary>
+    public bool Kill()
+    {
+        main?.Signal(Libc.SigKill);
+        if (cgroup.Exists)
+            return cgroup.Kill();
+        // The kernel does not reuse a pid while a session of that number has members.
+        var members = user is { } own ? ProcessStat.Find((pid, _) => ProcessStat.RunsAs(pid, own))
+            : main is not null && (ProcessStat.Of(main.Pid)?.StartTicks ?? main.StartTicks) == main.StartTicks ? ProcessStat.Find((_, stat) => stat.Session == main.Pid)
+            : [];
+        members.ForEach(pid => Libc.Kill(pid, Libc.SigKill));
+        return members.Count > 0;
+    }
+
+    public void Dispose() => main?.Dispose();
+}

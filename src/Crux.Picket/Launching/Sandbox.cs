@@ -1,0 +1,163 @@
+using System.Text;
+using Crux.Node;
+using Crux.Picket.Linux;
+using Crux.Picket.Protocol;
+using Microsoft.Win32.SafeHandles;
+
+namespace Crux.Picket.Launching;
+
+/// <summary>Starts the processes of one instance under its uid, in its cgroup and in its view of the file system.</summary>
+/// <remarks>
+/// .NET can't run code between fork and exec, so three small programs replace each other in one process:
+/// <c>flock</c> waits until the launcher has placed and recorded the process, <c>setpriv</c> drops privileges, and <c>env</c> sets the environment.
+/// </remarks>
+internal sealed class Sandbox
+{
+    /// <summary>The name of the node's socket in the folder that the node shares with instances.</summary>
+    public const string SocketName = "reeve.sock";
+
+    private const string ShortSocketFolder = "/run/crux-node";
+    private const int FirstUnprivilegedPort = 1024;
+
+    private readonly LauncherSite _site;
+    private readonly StoredSpec _stored;
+    private readonly InstanceFolder _folder;
+    private readonly string? _artifact;
+    private readonly string _socketFolder;
+
+    public Sandbox(LauncherSite site, StoredSpec stored, InstanceFolder folder)
+    {
+        (_site, _stored, _folder) = (site, stored, folder);
+        _artifact = site.Artifacts.PathOf(stored.Start.Spec);
+        _socketFolder = site.Isolation.Mounts ? Path.Combine(site.Folder, "node") : stored.Start.SocketFolder;
+        if (site.Isolation.Mounts && Encoding.UTF8.GetByteCount(Path.Combine(_socketFolder, SocketName)) > CruxNodeOptions.MaxSocketPathBytes)
+            _socketFolder = ShortSocketFolder;
+        Commands = new CommandLine(stored, folder, _artifact, site.Isolation.Users ? Path.Combine(_socketFolder, SocketName) : stored.Start.Socket, site.Runtime);
+    }
+
+    public CommandLine Commands { get; }
+
+    /// <summary>Checks that the instance could run <paramref name="invocation"/>.</summary>
+    /// <exception cref="InstanceRefusedException">It could not.</exception>
+    public void Verify(Invocation invocation) => Inside(invocation, () => 0);
+
+    /// <summary>Starts a process. It runs the program only after <paramref name="admit"/> has returned.</summary>
+    /// <param name="role">A file name. At most one process with this role runs at a time.</param>
+    /// <exception cref="InstanceRefusedException">The program is missing or can't be run.</exception>
+    /// <exception cref="IOException">The machine refuses.</exception>
+    public ProcessHandle Start(string role, Invocation invocation, SafeFileHandle output, Action<ProcessHandle> admit)
+    {
+        // If the launcher dies, its lock is released too. The link is then missing, so an unrecorded process exits instead of running the program.
+        var (gatePath, link) = (Path.Combine(_folder.Root, $"{role}.gate"), Path.Combine(_folder.Root, $"{role}.setpriv"));
+        File.Delete(link);
+        File.Delete(gatePath);
+        using var gate = Libc.Open(gatePath, Libc.ReadOnly | Libc.Create);
+        Libc.Demand(Libc.Flock(gate, Libc.LockExclusive), $"lock {gatePath}");
+        // The first two programs run as root, so the instance's variables (think of LD_PRELOAD) travel under harmless names until env restores them.
+        var variables = invocation.Environment.Index().ToList();
+        string[] command =
+        [
+            Spawner.Tool("flock"), "--no-fork", "--shared", gatePath, link, "--no-new-privs", .. Credentials(), "--",
+            Spawner.Tool("env"), "-C", _folder.Work, "-S", string.Join(' ', variables.Select(it => $"{it.Item.Key}=${{V{it.Index}}}").Prepend("-i")),
+            // env would take a path with '=' for a variable.
+            .. invocation.Arguments[0].Contains('=') ? [Spawner.Tool("setpriv"), "--no-new-privs", "--"] : Array.Empty<string>(),
+            .. invocation.Arguments,
+        ];
+        var pid = Inside(invocation, () => Spawner.Start(command, variables.Select(it => $"V{it.Index}={it.Item.Value}"), output));
+        ProcessHandle? process = null;
+        try
+        {
+            process = ProcessHandle.OfChild(pid);
+            admit(process);
+            File.CreateSymbolicLink(link, Spawner.Tool("setpriv"));
+            Libc.Flock(gate, Libc.Unlock);
+            return process;
+        }
+        catch
+        {
+            Libc.Kill(pid, Libc.SigKill);
+            Libc.WaitPid(pid, out _, 0);
+            process?.Dispose();
+            throw;
+        }
+    }
+
+    private static void DemandReadable(string path, bool isProgram)
+    {
+        const string Advice = "Install it on this machine where every user may run it, or publish it with 'crux publish'.";
+        var head = new byte[4];
+        try
+        {
+            using var file = Libc.Open(path, Libc.ReadOnly | Libc.NonBlocking);
+            Libc.Demand((int)Libc.Read(file, head, head.Length), $"read {path}");
+        }
+        catch (IOException problem)
+        {
+            throw new InstanceRefusedException($"No such program: {problem.Message} {Advice}");
+        }
+        if (isProgram && (File.GetUnixFileMode(path) & (Modes.Runnable & ~Modes.Readable)) == 0)
+            throw new InstanceRefusedException($"{path} is not executable. Run 'chmod +x' on it.");
+        // The C library would pass any other file, and its arguments, to a shell.
+        if (isProgram && head is not ([0x7F, (byte)'E', (byte)'L', (byte)'F'] or [(byte)'#', (byte)'!', ..]))
+            throw new InstanceRefusedException($"{path} is neither a Linux program nor a script that starts with '#!'. Name its interpreter in 'exec'.");
+    }
+
+    private string[] Credentials()
+    {
+        if (!_site.Isolation.Users)
+            return [];
+        var capabilities = _stored.Ports.Values.Any(port => port < FirstUnprivilegedPort) ? "-all,+net_bind_service" : "-all";
+        return [$"--reuid={_stored.User}", $"--regid={_stored.User}", $"--groups={_site.Isolation.Group}", $"--inh-caps={capabilities}", $"--ambient-caps={capabilities}"];
+    }
+
+    private int Inside(Invocation invocation, Func<int> work)
+    {
+        string[] needed = [.. new[] { _folder.Root, _artifact, _site.Runtime.Root, _stored.Start.Spec.Function.Length > 0 ? Path.GetDirectoryName(_site.Runtime.Fulcrum) : null }.OfType<string>()];
+        if (!_site.Isolation.Mounts)
+        {
+            if (_site.Isolation.Users && MountView.ClosedAncestor(_folder.Root) is { } closed)
+                throw new InstanceRefusedException($"Instances can't reach their files, because the launcher may not create mount namespaces. Run 'chmod o+x {closed}', or give it CAP_SYS_ADMIN.");
+            return Checked();
+        }
+        Directory.CreateDirectory(_socketFolder);
+        return MountView.Enter(() =>
+        {
+            using var socketFolder = OpenSocketFolder();
+            MountView.Expose([.. needed, _socketFolder]);
+            if (socketFolder is not null)
+                MountView.Attach(socketFolder, _socketFolder);
+            return Checked();
+        });
+
+        int Checked()
+        {
+            using (_site.Isolation.Users ? new FileUser(_stored.User, _stored.User) : default(FileUser?))
+            {
+                DemandReadable(invocation.Arguments[0], isProgram: true);
+                if (invocation.Assembly is not null)
+                    DemandReadable(invocation.Assembly, isProgram: false);
+            }
+            return work();
+        }
+    }
+
+    // The node chooses this path. So it is opened with the node's rights, must be the node's own, and is mounted at a path that the launcher chooses.
+    private SafeFileHandle? OpenSocketFolder()
+    {
+        SafeFileHandle folder;
+        try
+        {
+            using (new FileUser(_site.NodeUser, _stored.User))
+                folder = Libc.Open(_stored.Start.SocketFolder + "/.", Libc.PathOnly);
+        }
+        catch (IOException)
+        {
+            // An instance is restarted even while the node is gone.
+            return null;
+        }
+        if (Libc.OwnerOf(folder.ProcPath()) == _site.NodeUser)
+            return folder;
+        folder.Dispose();
+        throw new InstanceRefusedException($"{_stored.Start.SocketFolder} does not belong to the user that runs fulcrum. Remove it, and restart fulcrum.");
+    }
+}

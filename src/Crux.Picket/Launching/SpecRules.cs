@@ -1,0 +1,60 @@
+using Crux.Pastiche;
+
+namespace Crux.Picket.Launching;
+
+/// <summary>Validates a spec. The launcher relies on nothing that the node has checked.</summary>
+internal static class SpecRules
+{
+    public const int MaxIdLength = 128, MaxPorts = 32, MaxSpecBytes = 96 * 1024;
+
+    /// <summary>What is wrong with <paramref name="spec"/>; null if nothing is. The text never quotes an argument or a value.</summary>
+    public static string? FindProblem(InstanceSpec spec)
+    {
+        if (spec.CalculateSize() > MaxSpecBytes)
+            return $"The command and environment of an instance may take {MaxSpecBytes / 1024} KiB. Put large values in a file.";
+        if (spec.Id.Length is 0 or > MaxIdLength || spec.Id is "." or ".." || !spec.Id.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
+            return $"An instance id needs 1 to {MaxIdLength} letters, digits, '-', '_' or '.'.";
+        if (!InstanceName.TryParse(spec.Instance, out _, out var problem) || (spec.Artifact.Length > 0 && !Checksum.TryParse(spec.Artifact, out _, out problem)))
+            return problem;
+        if (spec.Command.Count == 0)
+            return "The instance has no command. Add an 'exec' line, or publish it with --exec.";
+        if (spec.CpuMillis < 0 || spec.MemoryBytes < 0 || spec.StopWithinMs < 0)
+            return "The limits 'cpu', 'memory' and 'stop within' can't be negative.";
+        if (spec.Environment.Any(variable => !IsVariableName(variable.Name)))
+            return "The name of an environment variable needs letters, digits, '_', '.', ':' or '-', and must start with a letter or '_'.";
+        return FindPortProblem(spec) ?? FindCheckProblem(spec) ?? FindTextProblem(spec);
+    }
+
+    private static bool IsVariableName(string name) =>
+        name.Length > 0 && (char.IsAsciiLetter(name[0]) || name[0] == '_') && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or ':' or '-');
+
+    private static string? FindPortProblem(InstanceSpec spec)
+    {
+        if (spec.Ports.Count > MaxPorts)
+            return $"An instance may have {MaxPorts} ports.";
+        if (spec.Ports.Any(port => !NameRules.Holds(port.Name) || port.Number is < 0 or > ushort.MaxValue))
+            return $"A port needs a name of {NameRules.InWords}, and a number up to {ushort.MaxValue}.";
+        return spec.Ports.DistinctBy(port => CommandLine.PortVariable(port.Name)).Count() < spec.Ports.Count ? "Two ports have the same name. Rename one." : null;
+    }
+
+    private static string? FindCheckProblem(InstanceSpec spec) => spec.Check switch
+    {
+        null or { Kind: CheckKind.None } => null,
+        { Kind: CheckKind.Exec } => spec.Check.Command.Count == 0 ? "The exec check has no command." : null,
+        { Kind: not (CheckKind.Http or CheckKind.Tcp or CheckKind.Grpc) } => "This node does not know that kind of check. Upgrade fulcrum.",
+        _ when spec.Ports.All(port => port.Name != spec.Check.Port) => "The check names a port that the instance does not have. Add a 'port' line.",
+        { Kind: CheckKind.Http, Path: [not '/', ..] } => "The path of an HTTP check must start with '/'.",
+        _ => null,
+    };
+
+    private static string? FindTextProblem(InstanceSpec spec)
+    {
+        var known = CommandLine.Variables(spec, "", "", "", spec.Ports.ToDictionary(port => port.Name, port => port.Number));
+        var parts = spec.Command.Concat(spec.Check?.Command ?? []).Concat(spec.Environment.Select(variable => variable.Value ?? new())).SelectMany(template => template.Parts).ToList();
+        if (spec.Function.Contains('\0') || parts.Any(part => part.Literal.Contains('\0')))
+            return "An argument or a value contains a NUL character, which Linux can't pass to a program.";
+        return parts.FirstOrDefault(part => part.HasVariable && !known.ContainsKey(part.Variable)) is { } unknown
+            ? $"${{{unknown.Variable}}} is not known. Use one of: {string.Join(", ", known.Keys)}."
+            : null;
+    }
+}

@@ -1,0 +1,89 @@
+using System.Runtime.ExceptionServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Crux.Picket.Linux;
+
+/// <summary>
+/// A private mount namespace in which chosen directories can be reached although a directory above them is closed to other users.
+/// The closed directory is covered by an empty tmpfs, and each chosen one is mounted at its usual path, so nothing else in there becomes visible.
+/// </summary>
+/// <remarks>The namespace belongs to one thread, and to the processes that this thread starts.</remarks>
+internal static class MountView
+{
+    private const int NewMountNamespace = 0x20000;
+    private const nuint NoSetuid = 2, NoDevices = 4, Bind = 0x1000, Recursive = 0x4000, Slave = 1 << 19;
+
+    /// <summary>Whether this process may create mount namespaces.</summary>
+    public static bool IsAvailable()
+    {
+        try
+        {
+            return Enter(() => true);
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Runs <paramref name="work"/> on a new thread in a new namespace, and waits for it.</summary>
+    public static T Enter<T>(Func<T> work)
+    {
+        T result = default!;
+        ExceptionDispatchInfo? failure = null;
+        var thread = new Thread(() =>
+        {
+            try
+            {
+                Libc.Demand(Libc.Unshare(NewMountNamespace), "create a mount namespace");
+                Libc.Demand(Libc.Mount(null, "/", null, Recursive | Slave, null), "detach the mount namespace");
+                result = work();
+            }
+            catch (Exception problem)
+            {
+                failure = ExceptionDispatchInfo.Capture(problem);
+            }
+        });
+        thread.Start();
+        thread.Join();
+        failure?.Throw();
+        return result;
+    }
+
+    /// <summary>Makes <paramref name="directories"/> reachable. Call it inside <see cref="Enter"/>, with real paths that only root can change.</summary>
+    public static void Expose(IEnumerable<string> directories)
+    {
+        var sources = new List<(string Path, SafeFileHandle Handle)>();
+        try
+        {
+            foreach (var directory in directories.Distinct().Order(StringComparer.Ordinal))
+                sources.Add((directory, Libc.Open(directory, Libc.PathOnly)));
+            foreach (var (directory, handle) in sources)
+            {
+                if (ClosedAncestor(directory) is { } closed)
+                    Libc.Demand(Libc.Mount("tmpfs", closed, "tmpfs", NoSetuid | NoDevices, "mode=755,size=64k"), $"cover {closed}");
+                if (!Directory.Exists(directory))
+                    Attach(handle, Directory.CreateDirectory(directory).FullName);
+            }
+        }
+        finally
+        {
+            sources.ForEach(source => source.Handle.Dispose());
+        }
+    }
+
+    /// <summary>Mounts the directory <paramref name="source"/>, opened in this namespace, at <paramref name="target"/>.</summary>
+    public static void Attach(SafeFileHandle source, string target) => Libc.Demand(Libc.Mount(source.ProcPath(), target, null, Bind, null), $"mount {target}");
+
+    /// <summary>The topmost directory above <paramref name="path"/> that other users may not search; null if there is none.</summary>
+    public static string? ClosedAncestor(string path)
+    {
+        string? closed = null;
+        for (var above = Path.GetDirectoryName(path); above is not (null or "/"); above = Path.GetDirectoryName(above))
+        {
+            if (Directory.Exists(above) && !File.GetUnixFileMode(above).HasFlag(UnixFileMode.OtherExecute))
+                closed = above;
+        }
+        return closed;
+    }
+}

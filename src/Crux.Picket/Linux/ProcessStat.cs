@@ -1,0 +1,51 @@
+using System.Globalization;
+
+namespace Crux.Picket.Linux;
+
+/// <summary>The fields of <c>/proc/PID/stat</c> that identify a process and tell how it ended.</summary>
+internal sealed record ProcessStat(bool IsZombie, int Session, ulong StartTicks, int WaitStatus)
+{
+    /// <summary>Changes at each boot of the machine.</summary>
+    public static string BootId { get; } = File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
+
+    /// <summary>Null if there is no such process.</summary>
+    public static ProcessStat? Of(int pid)
+    {
+        try
+        {
+            // The name before the bracket may hold any character.
+            var text = File.ReadAllText($"/proc/{pid}/stat");
+            var fields = text[(text.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+            return fields.Length < 50 ? null : new(
+                fields[0] is "Z" or "X" && fields[17] is "0" or "1",
+                int.Parse(fields[3], CultureInfo.InvariantCulture),
+                ulong.Parse(fields[19], CultureInfo.InvariantCulture),
+                int.Parse(fields[49], CultureInfo.InvariantCulture));
+        }
+        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The pids of all live processes that <paramref name="matches"/> accepts.</summary>
+    public static List<int> Find(Func<int, ProcessStat, bool> matches) =>
+    [
+        .. Directory.EnumerateDirectories("/proc")
+            .Select(path => int.TryParse(Path.GetFileName(path), CultureInfo.InvariantCulture, out var pid) ? pid : 0)
+            .Where(pid => pid > 0 && Of(pid) is { IsZombie: false } stat && matches(pid, stat)),
+    ];
+
+    /// <summary>Whether the real uid of a process is <paramref name="user"/>.</summary>
+    public static bool RunsAs(int pid, uint user)
+    {
+        try
+        {
+            return File.ReadLines($"/proc/{pid}/status").Any(line => line.StartsWith($"Uid:\t{user}\t", StringComparison.Ordinal));
+        }
+        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,272 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Crux.Node.Bootstrap;
+using Crux.Node.Systems;
+using Crux.Picket.Checks;
+using Crux.Picket.Launching;
+using Crux.Picket.Linux;
+using Crux.Picket.Protocol;
+using Crux.Services;
+using Google.Protobuf;
+
+namespace Crux.Picket;
+
+/// <summary>The unprivileged half of picket. It asks the launcher for processes, checks them, and registers them.</summary>
+/// <remarks>Unless the node is told of a launcher, it starts the program <c>fulcrum</c> beside this assembly when the first instance starts.</remarks>
+public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
+{
+    /// <summary>Further starts wait, so that the launcher always has room for leases and stops.</summary>
+    private const int MaxStarts = 16;
+
+    private static readonly TimeSpan FollowPeriod = TimeSpan.FromMilliseconds(200);
+
+    private readonly NodeContext _context;
+    private readonly LauncherLink _launcher;
+    private readonly StatusBoard _board;
+    private readonly Registrar _registrar;
+    private readonly SemaphoreSlim _starts = new(MaxStarts);
+
+    // A lease may arrive before or during the start of its instance.
+    private readonly ConcurrentDictionary<string, long> _leases = new();
+    private readonly TaskCompletionSource _hasInstances = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private HashSet<uint> _users = [];
+    private uint _sharedWith;
+    private volatile IReadOnlyList<string> _warnings = [];
+
+    /// <summary>Creates the system for a node.</summary>
+    public PicketSystem(NodeContext context)
+    {
+        _context = context;
+        var reporter = new PicketReporter(context.Loggers.CreateLogger("Crux.Picket"));
+        _launcher = new LauncherLink(context.Options, context.Clock.Time, reporter);
+        _board = new StatusBoard(new Checker(_launcher, context.Facts.Address.ToIPAddress(), context.Clock.Time), reporter);
+        _registrar = new Registrar(context.Heartbeater, context.Clock.Time, reporter);
+    }
+
+    /// <inheritdoc/>
+    public IEnumerable<string> Warnings => _launcher.Problem is { } problem ? [problem, .. _warnings] : _warnings;
+
+    /// <summary>Simulates a power loss for the instances of a stopped node, and leaves no process or cgroup. See <see cref="Launcher.KillAll(string)"/>.</summary>
+    public static void KillAll(string stateDirectory) => Launcher.KillAll(Launcher.FolderOf(stateDirectory));
+
+    /// <inheritdoc/>
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        Task[] loops = [_launcher.RunAsync(Apply, ending.Token), FollowVerdictsAsync(ending.Token), RegisterAsync(ending.Token)];
+        var first = await Task.WhenAny([.. loops, _board.Completion]);
+        await ending.CancelAsync();
+        await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _launcher.Close();
+        _board.Dispose();
+        await first;
+    }
+
+    /// <inheritdoc/>
+    public async IAsyncEnumerable<Standing> FollowBootAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        if (_launcher.IsNeeded)
+        {
+            yield return Standing.Waiting($"the launcher in {_launcher.Folder}");
+            await _board.WatchAsync(cancellationToken).AnyAsync(cancellationToken);
+        }
+        yield return Standing.Done;
+    }
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<IReadOnlyList<InstanceStatus>> WatchAsync(CancellationToken cancellationToken) =>
+        _board.WatchAsync(cancellationToken).Select(IReadOnlyList<InstanceStatus> (list) => [.. list.Select(instance => instance.Status)]);
+
+    /// <inheritdoc/>
+    public async Task StartAsync(InstanceSpec spec, string? artifactPath, CancellationToken cancellationToken)
+    {
+        if (SpecRules.FindProblem(spec) is { } problem)
+            throw new InstanceRefusedException(problem);
+        _launcher.Demand();
+        await _starts.WaitAsync(cancellationToken);
+        try
+        {
+            var lease = _leases.GetValueOrDefault(spec.Id);
+            await _launcher.WhenAsync(await LaunchAsync(spec, artifactPath, lease, cancellationToken), cancellationToken);
+            if (_leases.TryGetValue(spec.Id, out var newer) && newer > lease)
+                await SendLeaseAsync(spec.Id, newer, cancellationToken);
+        }
+        finally
+        {
+            _starts.Release();
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task StopAsync(string id, CancellationToken cancellationToken)
+    {
+        _leases.TryRemove(id, out _);
+        if (_launcher.IsNeeded)
+            await _launcher.WhenAsync((await _launcher.AskAsync(new Request { Stop = id }, cancellationToken)).Revision, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public async Task ExtendLeaseAsync(string id, Instant until, CancellationToken cancellationToken)
+    {
+        // The launcher's clock is read first, so a pause between the two readings shortens the lease.
+        var now = Libc.BootMs;
+        var untilMs = now + (long)(until - _context.Clock.Now()).TotalMilliseconds;
+        foreach (var expired in _leases.Where(lease => lease.Value < now))
+            _leases.TryRemove(expired);
+        _leases.AddOrUpdate(id, untilMs, (_, known) => Math.Max(known, untilMs));
+        if (_launcher.IsNeeded)
+            await SendLeaseAsync(id, untilMs, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadLogAsync(string id, int tailLines, bool follow, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var call = new LogCall { Id = id, Offset = -1, TailLines = tailLines };
+        for (long? end = null; _launcher.IsNeeded;)
+        {
+            var chunk = await TryReadLogAsync(call, follow, cancellationToken);
+            if (chunk is not null)
+            {
+                (call.Offset, end) = (chunk.Next, follow || end is null ? chunk.End : Math.Min(end.Value, chunk.End));
+                if (!chunk.Data.IsEmpty)
+                    yield return chunk.Data.Memory;
+                if (chunk.Next < end)
+                    continue;
+                if (!follow || chunk.Closed)
+                    yield break;
+            }
+            await Task.Delay(FollowPeriod, _context.Clock.Time, cancellationToken);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _board.Dispose();
+
+    private static async Task SendArtifactAsync(LauncherCall call, string? path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var file = File.OpenRead(path ?? throw new InstanceRefusedException("This node has no copy of the artifact. See 'crux files where'."));
+            var buffer = new byte[Wire.ChunkBytes];
+            for (var count = -1; count != 0;)
+            {
+                count = await file.ReadAsync(buffer, cancellationToken);
+                if (!await call.TrySendAsync(new Request { Chunk = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, count)) }, cancellationToken))
+                    return;
+            }
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            throw new InstanceRefusedException($"The artifact can't be read: {problem.Message}", problem);
+        }
+    }
+
+    // Returns the revision that shows the instance.
+    private async Task<long> LaunchAsync(InstanceSpec spec, string? artifactPath, long leaseMs, CancellationToken cancellationToken)
+    {
+        var start = new StartCall
+        {
+            Spec = spec,
+            NodeName = _context.Facts.Name,
+            NodeAddress = _context.Facts.Address.ToIPAddress().ToString(),
+            Socket = Path.GetFullPath(_context.Options.Socket),
+            SocketFolder = SocketShare.FolderOf(_context.Options.Socket),
+            LeaseBootMs = leaseMs,
+        };
+        await using var call = await _launcher.OpenAsync(new Request { Start = start }, cancellationToken);
+        var reply = await call.ReceiveAsync(cancellationToken);
+        if (reply.SendArtifact)
+        {
+            await SendArtifactAsync(call, artifactPath, cancellationToken);
+            reply = await call.ReceiveAsync(cancellationToken);
+        }
+        if (!reply.HasUser)
+            return reply.Revision;
+        Grant(reply.User, spec);
+        try
+        {
+            await call.TrySendAsync(new Request { Proceed = true }, cancellationToken);
+            return (await call.ReceiveAsync(cancellationToken)).Revision;
+        }
+        catch (InstanceRefusedException refused) when (refused.InnerException is null)
+        {
+            _context.InstanceUsers.Revoke(reply.User);
+            throw;
+        }
+    }
+
+    private Task<Reply> SendLeaseAsync(string id, long untilMs, CancellationToken cancellationToken) =>
+        _launcher.AskAsync(new Request { Lease = new LeaseCall { Id = id, UntilBootMs = untilMs } }, cancellationToken);
+
+    // A follower waits for a launcher that restarts.
+    private async Task<LogChunk?> TryReadLogAsync(LogCall call, bool follow, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await _launcher.AskAsync(new Request { Log = call }, cancellationToken)).Log;
+        }
+        catch (InstanceRefusedException problem) when (follow && problem.InnerException is not null && _launcher.Problem is null)
+        {
+            return null;
+        }
+    }
+
+    private void Grant(uint user, InstanceSpec spec) => _context.InstanceUsers.Grant(user, InstanceName.Parse(spec.Instance).ToString());
+
+    private void Apply(Snapshot snapshot)
+    {
+        // A stopped instance keeps its name while it is remembered: it may be starting again.
+        var users = snapshot.Instances.Select(view => view.State.User).ToHashSet();
+        foreach (var view in snapshot.Instances.Where(view => !_users.Contains(view.State.User)))
+            Grant(view.State.User, view.Spec);
+        foreach (var user in _users.Except(users))
+            _context.InstanceUsers.Revoke(user);
+        _users = users;
+        _warnings = [.. snapshot.Instances.Any(view => view.State.Phase != InstancePhase.Stopped) ? snapshot.Warnings : [], .. ShareSocket(snapshot.Group)];
+        _board.Apply(snapshot);
+        if (users.Count > 0)
+            _hasInstances.TrySetResult();
+    }
+
+    // After the grants, so that an adopted instance is never refused its name. Returns warnings.
+    private string[] ShareSocket(uint group)
+    {
+        try
+        {
+            if (group != 0 && group != _sharedWith)
+                SocketShare.Publish(_context.Options.Socket, group);
+            _sharedWith = group;
+            return [];
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            return [$"Instances can't reach this node's socket: {problem.Message} Put it on a file system with ACLs, with 'fulcrum run --socket'."];
+        }
+    }
+
+    private async Task RegisterAsync(CancellationToken stopping)
+    {
+        await _hasInstances.Task.WaitAsync(stopping);
+        await _registrar.RunAsync(_board.WatchAsync(stopping), stopping);
+    }
+
+    private async Task FollowVerdictsAsync(CancellationToken stopping)
+    {
+        await _hasInstances.Task.WaitAsync(stopping);
+        while (true)
+        {
+            var subscription = await _context.Heartbeater.SubscribeAsync(stopping);
+            _board.Reset(subscription.Entries);
+            try
+            {
+                await foreach (var verdict in subscription.Following.ReadAllAsync(stopping))
+                    _board.Apply(verdict);
+                await Task.Delay(Timeout.InfiniteTimeSpan, stopping);
+            }
+            catch (FellBehindException)
+            {
+                // The next subscription starts with all entries.
+            }
+        }
+    }
+}

@@ -1,0 +1,60 @@
+using System.Net.Sockets;
+using Crux.Picket.Linux;
+
+namespace Crux.Picket.Protocol;
+
+/// <summary>The client's end of one call to a launcher. Every failure is an <see cref="InstanceRefusedException"/>.</summary>
+internal sealed class LauncherCall(NetworkStream stream) : IAsyncDisposable
+{
+    /// <summary>Connects and sends the first message.</summary>
+    public static async Task<LauncherCall> OpenAsync(string folder, Request request, CancellationToken cancellationToken)
+    {
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            using (var directory = Libc.Open(folder, Libc.PathOnly))
+                await socket.ConnectAsync(Wire.EndPoint(directory), cancellationToken);
+            var stream = new NetworkStream(socket, ownsSocket: true);
+            request.Version = Wire.Version;
+            await stream.WriteAsync(Wire.Frame(request), cancellationToken);
+            return new LauncherCall(stream);
+        }
+        catch (Exception problem)
+        {
+            socket.Dispose();
+            if (problem is IOException or SocketException)
+                throw new InstanceRefusedException($"No launcher answers in {folder}. See 'systemctl status fulcrum-launcher'.", problem);
+            throw;
+        }
+    }
+
+    /// <summary>Returns false if the launcher has closed the connection; <see cref="ReceiveAsync"/> then tells why.</summary>
+    public async Task<bool> TrySendAsync(Request request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await stream.WriteAsync(Wire.Frame(request), cancellationToken);
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>The next reply. The exception has an inner one if the connection failed, and none if the launcher refused.</summary>
+    public async Task<Reply> ReceiveAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var reply = await Wire.ReadReplyAsync(stream, cancellationToken);
+            return reply.Problem.Length == 0 ? reply : throw new InstanceRefusedException(reply.Problem);
+        }
+        catch (IOException problem)
+        {
+            throw new InstanceRefusedException("The launcher closed the connection. Try again.", problem);
+        }
+    }
+
+    public ValueTask DisposeAsync() => stream.DisposeAsync();
+}
