@@ -12,5 +12,6 @@ public static class BuiltInSystems
         new("info", context => new GroupInfoSystem(context)),
         new("pastiche", context => new Pastiche.PasticheSystem(context)),
         new("muster", context => new Muster.MusterSystem(context)),
+        new("picket", context => new Picket.PicketSystem(context)),
     ];
 }

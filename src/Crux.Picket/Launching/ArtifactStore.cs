@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Crux.Pastiche;
 using Crux.Pastiche.Archives;
-using Crux.Picket.Linux;
 
 namespace Crux.Picket.Launching;
 
@@ -97,7 +96,7 @@ internal sealed class ArtifactStore(string root)
         return Checksum.FromHash(hash.GetHashAndReset());
     }
 
-    // Makes a tree readable for all and writable for no instance, and puts it on disk: after a power loss its name must not lead to empty files.
+    // Makes a tree readable for all and writable for no instance.
     private static void Seal(FileSystemInfo entry)
     {
         if (entry.LinkTarget is not null)
@@ -105,8 +104,6 @@ internal sealed class ArtifactStore(string root)
         entry.UnixFileMode = entry is DirectoryInfo ? Modes.Listable : entry.UnixFileMode.HasFlag(UnixFileMode.UserExecute) ? Modes.Runnable : Modes.Readable;
         foreach (var child in (entry as DirectoryInfo)?.GetFileSystemInfos() ?? [])
             Seal(child);
-        using var file = Libc.Open(entry.FullName, Libc.ReadOnly);
-        Libc.Demand(Libc.Fsync(file), $"write {entry.FullName}");
     }
 
     private static void Discard(string directory)

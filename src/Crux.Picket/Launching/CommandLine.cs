@@ -1,4 +1,5 @@
 using Crux.Picket.Protocol;
+using Google.Protobuf.Collections;
 
 namespace Crux.Picket.Launching;
 
@@ -36,7 +37,7 @@ internal sealed class CommandLine(StoredSpec stored, InstanceFolder folder, stri
     /// <exception cref="InstanceRefusedException">The program can't be located.</exception>
     public Invocation Check(int run) => Program(_spec.Check.Command, run);
 
-    private Invocation Program(IList<Template> command, int run)
+    private Invocation Program(RepeatedField<Template> command, int run)
     {
         string[] arguments = [Locate(Expand(command[0])), .. command.Skip(1).Select(Expand)];
         if (!arguments[0].EndsWith(".dll", StringComparison.OrdinalIgnoreCase))

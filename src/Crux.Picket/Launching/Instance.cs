@@ -176,8 +176,8 @@ internal sealed class Instance
         if (tree.Kill() || !tree.Cgroup.TryRemove())
             return;
         _log.Pump(OutputLog.PipeBytes);
-        _log.Dispose();
-        tree.Dispose();
+        _log.Close();
+        tree.Close();
         (_tree, _exit) = (null, null);
         _state.LastOutput = _log.Last(LastOutputBytes);
         Ended(tree.LeaseEnded ? "stopped: its lease ran out" : Lifecycle.Describe(exit.Status, exit.OutOfMemory), exit.Status == 0, tree.LeaseEnded, now);
@@ -246,7 +246,7 @@ internal sealed class Instance
         catch
         {
             cgroup.TryRemove();
-            _log.Dispose();
+            _log.Close();
             throw;
         }
     }

@@ -122,8 +122,8 @@ public static class Launcher
 
     private static void KillAll(List<ProcessTree> trees)
     {
-        Retry(() => trees.Count(tree => tree.Kill() || !tree.Cgroup.TryRemove()) == 0 ? trees : null);
-        trees.ForEach(tree => tree.Dispose());
+        Retry(() => trees.FindAll(tree => tree.Kill() || !tree.Cgroup.TryRemove()).Count == 0 ? trees : null);
+        trees.ForEach(tree => tree.Close());
     }
 
     private static T Retry<T>(Func<T?> attempt) where T : class

@@ -13,7 +13,7 @@ namespace Crux.Picket.Launching;
 /// Not thread-safe. The instance holds the pipe open for reading too, so it gets no SIGPIPE while the launcher is away, and the pipe keeps what it writes.
 /// Segment <c>log.N</c> holds the bytes from offset N times <see cref="SegmentBytes"/>.
 /// </remarks>
-internal sealed class OutputLog : IDisposable
+internal sealed class OutputLog
 {
     public const int SegmentBytes = 4 << 20;
 
@@ -100,7 +100,7 @@ internal sealed class OutputLog : IDisposable
     }
 
     /// <summary>Closes the pipe. The log stays readable.</summary>
-    public void Dispose()
+    public void Close()
     {
         Pipe?.Dispose();
         Pipe = null;

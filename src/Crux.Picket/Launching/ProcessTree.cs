@@ -8,7 +8,7 @@ namespace Crux.Picket.Launching;
 /// <remarks>Thread-safe.</remarks>
 /// <param name="main">Null if it exited while no launcher ran.</param>
 /// <param name="user">Null if the instance has no uid of its own.</param>
-internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user) : IDisposable
+internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user)
 {
     private volatile bool _leaseEnded;
 
@@ -41,5 +41,6 @@ internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user
         return members.Count > 0;
     }
 
-    public void Dispose() => main?.Dispose();
+    /// <summary>Closes the handle of the main process.</summary>
+    public void Close() => main?.Dispose();
 }

@@ -84,9 +84,6 @@ internal static unsafe partial class Libc
     [LibraryImport(Library, EntryPoint = "flock", SetLastError = true)]
     public static partial int Flock(SafeFileHandle file, int operation);
 
-    [LibraryImport(Library, EntryPoint = "fsync", SetLastError = true)]
-    public static partial int Fsync(SafeFileHandle file);
-
     [LibraryImport(Library, EntryPoint = "poll", SetLastError = true)]
     public static partial int Poll(long* entries, nuint count, int timeoutMs);
 
