@@ -208,7 +208,7 @@ internal sealed class Instance
         catch (Exception problem) when (problem is InstanceRefusedException or IOException or UnauthorizedAccessException)
         {
             _state.StartedBootMs = now;
-            Ended($"could not start: {problem.Message}", succeeded: false, leaseEnded: false, now);
+            Ended($"could not start: {problem.Message}", succeeded: false, leaseEnded: !Lifecycle.MayRun(Spec, LeaseMs, Libc.BootMs), now);
         }
     }
 
