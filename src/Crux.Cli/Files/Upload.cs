@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Crux.Cli.Text;
 using Crux.Pastiche;
 using Google.Protobuf;
 using Grpc.Core;
@@ -76,7 +77,7 @@ internal sealed class Upload : IDisposable
             progress.Dispose();
             if (last.Warning.Length > 0)
                 Warn(run, last.Warning);
-            return [.. last.Holders.Order(Text.NaturalOrder.Instance)];
+            return [.. last.Holders.Order(NaturalOrder.Instance)];
         }, cancellationToken);
 
     public void Dispose() => _content.Dispose();
@@ -87,7 +88,7 @@ internal sealed class Upload : IDisposable
         if (run.IsJson)
             run.Warn(warning);
         else
-            Text.Paragraph.Write(run.Terminal.Error, run.Terminal, new Text.Cell("!", Text.Tone.Warn), warning);
+            Paragraph.Write(run.Terminal.Error, run.Terminal, new Cell("!", Tone.Warn), warning);
     }
 
     private static async Task<Upload> HashAsync(FileStream content, ProgressLine progress, CancellationToken cancellationToken)

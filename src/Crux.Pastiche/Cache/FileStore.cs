@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
+using Crux.Node.Security;
 
 namespace Crux.Pastiche.Cache;
 
@@ -83,7 +84,7 @@ internal sealed class FileStore
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         using var lease = MemoryPool<byte>.Shared.Rent(PasticheLimits.ChunkBytes);
         var buffer = lease.Memory[..PasticheLimits.ChunkBytes];
-        while (await file.ReadAsync(buffer, cancellationToken) is > 0 and var read)
+        while (await ReadChunkAsync(file, buffer, cancellationToken) is > 0 and var read)
         {
             hash.AppendData(buffer.Span[..read]);
             yield return buffer[..read];
@@ -128,8 +129,8 @@ internal sealed class FileStore
             await VerifiedFile.WriteAsync(PathOf(sum), sum, sizeBytes, content, cancellationToken);
             // The directory and its parent may be new as well.
             var parent = Path.GetDirectoryName(_directory)!;
-            Node.Security.Posix.FlushDirectory(parent);
-            Node.Security.Posix.FlushDirectory(Path.GetDirectoryName(parent)!);
+            Posix.FlushDirectory(parent);
+            Posix.FlushDirectory(Path.GetDirectoryName(parent)!);
         }
         catch (IOException problem)
         {
@@ -139,6 +140,19 @@ internal sealed class FileStore
             _sizes.Value[sum] = sizeBytes;
         _reporter.Stored(sum, sizeBytes);
         Changed.Raise();
+    }
+
+    // A read error ends the content early, so the checksum fails and the copy is replaced like any damaged one.
+    private static async ValueTask<int> ReadChunkAsync(FileStream file, Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await file.ReadAsync(buffer, cancellationToken);
+        }
+        catch (IOException)
+        {
+            return 0;
+        }
     }
 
     private static string Megabytes(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e6:0.0##} MB");

@@ -31,7 +31,7 @@ public sealed class ArtifactArchiveTests : IDisposable
         Assert.Equal(expected, await PackAsync(At("app.tar")));
         Assert.Equal(expected, await PackAsync(At("no-extension")));
         // Another checksum would make every republish of an unchanged program fail.
-        Assert.Equal("GOLDEN", Convert.ToHexStringLower(SHA256.HashData(expected)));
+        Assert.Equal("a85ded94a5f6aa83e4e70d08a2732371d4536a638cb6c90fc6999d4946d8f82c", Convert.ToHexStringLower(SHA256.HashData(expected)));
     }
 
     [Fact]
