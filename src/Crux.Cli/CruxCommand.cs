@@ -56,6 +56,7 @@ internal static class CruxCommand
             OperatorCommand.Create(terminal, options),
             AuditCommand.Create(terminal, options),
             TrustCommand.Create(terminal, options),
+            Info.InfoCommand.Create(terminal, options),
             SecretCommand.Create(terminal, options),
             Placement.RunCommand.Create(terminal, options),
             Placement.PreviewCommands.CreatePlan(terminal, options),

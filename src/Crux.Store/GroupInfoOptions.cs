@@ -24,8 +24,8 @@ public sealed record GroupInfoOptions
     /// <summary>A Raft message is closed when it holds this much of entries or of a snapshot.</summary>
     internal int MessageBytes { get; init; } = 1 << 20;
 
-    /// <summary>Entries that stay in memory behind a snapshot, so that a follower that is slightly behind needs no snapshot.</summary>
-    internal int TrailingEntries { get; init; } = 64;
+    /// <summary>Starts and elections take a moment, so a silence shorter than this gives no warning.</summary>
+    internal TimeSpan WarnAfter { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How many results are remembered for retried writes.</summary>
     internal const int Receipts = 8192;

@@ -44,6 +44,8 @@ public static class InfoLimits
 
     internal static string? FindProblem(Command command)
     {
+        if (command.Id.Length > Id128.SizeBytes)
+            return $"A request id has at most {Id128.SizeBytes} bytes.";
         if (command.Conditions.Count + command.Writes.Count > MaxOperations)
             return $"A transaction has at most {MaxOperations} conditions and writes. Split it.";
         var keys = command.Conditions.Select(condition => condition.Key).Concat(command.Writes.Select(write => write.Key)).ToList();

@@ -32,6 +32,7 @@ internal sealed class InfoSession : IDisposable
         // Two folders, so that a node whose log is wiped still knows that the store exists.
         Births = new BirthStore(Path.Combine(context.FlockDirectory, "info-birth", $"{uuid}.birth"));
         var log = new DiskLogFile(Path.Combine(context.FlockDirectory, "info", $"{uuid}.log"));
+        FormerLogs = log.FindOthers();
         Peers = new InfoPeers(context, ByteString.CopyFrom(Convert.FromHexString(uuid.ToString())), Births);
         _transport = new RaftTransport(Peers, Births, changed, Ended);
         Keeper = new KeeperDriver(log, Births, _transport, options, context.Clock, reporter, changed);
@@ -46,13 +47,16 @@ internal sealed class InfoSession : IDisposable
 
     public BirthStore Births { get; }
 
+    /// <summary>Logs that this node kept under other uuids, before its flock was absorbed.</summary>
+    public IReadOnlyList<string> FormerLogs { get; }
+
     public InfoPeers Peers { get; }
 
     public KeeperDriver Keeper { get; }
 
     public Locator Locator { get; }
 
-    public IEnumerable<string> Warnings => InfoWarnings.Of(this, _transport.IsLost, _birth.VetoedBy, _context.Clock.Now(), _startedAt);
+    public IEnumerable<string> Warnings => InfoWarnings.Of(this, _transport.IsLost, _birth.VetoedBy, _context.Clock.Now(), _startedAt, _options.WarnAfter);
 
     /// <summary>Runs until <see cref="EndAsync"/> is called or the node stops.</summary>
     public async Task RunAsync()

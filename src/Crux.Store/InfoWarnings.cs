@@ -6,21 +6,20 @@ namespace Crux.Store;
 /// <summary>What <c>crux status</c> says about group info.</summary>
 internal static class InfoWarnings
 {
-    /// <summary>Starts and elections take a moment, and nothing is reported that has lasted less than this.</summary>
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
-
-    public static IEnumerable<string> Of(InfoSession session, Func<ulong, bool> isLost, string? vetoedBy, Instant now, Instant startedAt)
+    public static IEnumerable<string> Of(InfoSession session, Func<ulong, bool> isLost, string? vetoedBy, Instant now, Instant startedAt, TimeSpan grace)
     {
         var (births, own) = (session.Births, session.Keeper.View);
         if (own.Problem is not null)
             yield return own.Problem;
         if (births.WriteProblem is { } problem)
             yield return $"Group info can't write {births.Path}: {problem.TrimEnd('.')}. Free space or repair the disk, then see 'crux info status'.";
+        foreach (var log in session.FormerLogs.Where(File.Exists))
+            yield return $"This node kept group info for a flock with another uuid, and those keys were not carried over. See 'crux info list', add what is missing, then delete {log}.";
         if (births.HasSeenConflict)
             yield return "Another node of this flock uses a different group info, and the two don't mix. Compare 'crux info status' on the nodes.";
         if (vetoedBy is not null && births.Birth is null)
             yield return $"Group info is not created, because node {vetoedBy} has files of an earlier one and no readable birth record. Start the other nodes, then see 'crux info status'.";
-        if (now - startedAt < Grace)
+        if (now - startedAt < grace)
             yield break;
         if (births.Roster is not { } roster)
         {
@@ -28,7 +27,7 @@ internal static class InfoWarnings
                 yield return "Group info is not available yet. It needs a flock leader, and this version of fulcrum on that leader and on most voters. See 'crux leader'.";
             yield break;
         }
-        bool IsSilent(Keeper keeper) => own.Status?.Keepers.Any(it => it.Keeper.Replica == keeper.Replica && it.SilentMs > Grace.TotalMilliseconds) == true;
+        bool IsSilent(Keeper keeper) => own.Status?.Keepers.Any(it => it.Keeper.Replica == keeper.Replica && it.SilentMs > grace.TotalMilliseconds) == true;
         bool IsWiped(Keeper keeper) => InfoPeers.IdOf(keeper) == session.Peers.View.Self ? own.Replica != keeper.Replica : isLost(keeper.Replica);
         var voters = roster.Keepers.Where(keeper => !keeper.Learner).ToList();
         var away = voters.FindAll(keeper => session.Peers.IsAway(keeper) || IsSilent(keeper) || IsWiped(keeper));
@@ -37,7 +36,7 @@ internal static class InfoWarnings
             yield return $"Group info has no majority, so it can't be read or written. Missing keepers, of {voters.Count}: {names}. Bring them back, then see 'crux info status'.";
         else if (away.Count > 0)
             yield return $"Group info is missing {away.Count} of its {voters.Count} keepers: {names}. Another node takes over if one is free. See 'crux info status'.";
-        else if (own.Leader is null && voters.Exists(keeper => keeper.Replica == own.Replica) && now - own.LedAt > Grace)
+        else if (own.Leader is null && voters.Exists(keeper => keeper.Replica == own.Replica) && now - own.LedAt > grace)
             yield return "This keeper of group info reaches no leader and no majority. See 'crux info status' and 'crux doctor'.";
     }
 }

@@ -12,7 +12,7 @@ internal static class InfoFlock
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     /// <summary>Calls wait long, since the test machine may be slow.</summary>
-    public static readonly GroupInfoOptions Patient = new() { CallTimeout = Limit };
+    public static readonly GroupInfoOptions Patient = new() { CallTimeout = Limit, WarnAfter = TimeSpan.FromSeconds(1) };
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 

@@ -55,6 +55,7 @@ internal sealed partial class CruxJson : JsonSerializerContext
         [
             new CruxJson(),
             new Placement.PlacementJson(),
+            new Info.InfoJson(),
             new Files.FilesJson(),
         ]),
     };

@@ -10,13 +10,17 @@ internal sealed class InfoClient(GroupInfoOptions options, MonotonicClock clock,
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10), LongestPause = TimeSpan.FromMilliseconds(320);
 
+    /// <summary>With less time left no attempt starts, since one that is cut short would make a write's outcome unknown.</summary>
+    private static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(200);
+
+    private readonly Lock _gate = new();
     private (Id128 Flock, long Index) _applied;
 
     /// <summary>Returns a reply with the code Ok, or throws <see cref="GroupInfoException"/>.</summary>
     public async Task<Reply> AskAsync(InfoSession session, Request request, Instant deadline, CancellationToken cancellationToken)
     {
         request = new Request(request) { Flock = session.Peers.Flock, Store = session.Births.Birth!.Store };
-        lock (changed)
+        lock (_gate)
             request.Commit?.AfterIndex = _applied.Flock == session.Uuid ? _applied.Index : 0;
         var (isUncertain, problem) = (false, "No majority of group info's keepers answered. See 'crux info status'.");
         for (var pause = TimeSpan.Zero; clock.Now() < deadline && !session.Ended.IsCancellationRequested;)
@@ -28,7 +32,7 @@ internal sealed class InfoClient(GroupInfoOptions options, MonotonicClock clock,
             switch (reply.Code)
             {
                 case ReplyCode.Ok:
-                    lock (changed)
+                    lock (_gate)
                         _applied = (session.Uuid, _applied.Flock == session.Uuid ? Math.Max(_applied.Index, reply.Index) : reply.Index);
                     return reply;
                 case ReplyCode.Refused:
@@ -69,7 +73,7 @@ internal sealed class InfoClient(GroupInfoOptions options, MonotonicClock clock,
     private async Task<Reply> AttemptAsync(InfoSession session, Request request, Instant deadline, CancellationToken cancellationToken)
     {
         var left = deadline - clock.Now();
-        if (left <= TimeSpan.Zero || session.Locator.Leader is not { } leader || session.Peers.Find(leader) is not { } member)
+        if (left < ShortestAttempt || session.Locator.Leader is not { } leader || session.Peers.Find(leader) is not { } member)
             return new Reply { Code = ReplyCode.NotLeader };
         // A write leaves time for a retry at another leader. A large listing may need all the time.
         var limit = request.Changes is not null ? Replica.PollTime + InfoPeers.CallLimit : request.HasList || left < options.CallTimeout / 2 ? left : options.CallTimeout / 2;

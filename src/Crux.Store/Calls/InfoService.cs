@@ -14,20 +14,15 @@ internal sealed class InfoService(GroupInfoSystem system) : Info.InfoBase
 
     public override Task<Reply> Commit(CommitRequest request, ServerCallContext context)
     {
-        if (!request.Force && request.Writes.FirstOrDefault(write => write.Key.StartsWith(InfoLimits.ReservedPrefix, StringComparison.Ordinal)) is not null)
+        if (!request.Force && request.Writes.Any(write => write.Key.StartsWith(InfoLimits.ReservedPrefix, StringComparison.Ordinal)))
             throw new GroupInfoException(InfoFault.Refused, $"Keys under {InfoLimits.ReservedPrefix} belong to Crux, and a wrong value can stop what runs. Add --force to change one anyway.");
         return system.AskAsync(new Request { Commit = new Command { Conditions = { request.Conditions }, Writes = { request.Writes } } }, context.CancellationToken, context.Deadline);
     }
 
-    public override async Task Watch(WatchRequest request, IServerStreamWriter<Reply> responseStream, ServerCallContext context)
+    public override async Task Watch(WatchRequest request, IServerStreamWriter<Batch> responseStream, ServerCallContext context)
     {
-        var cancellation = context.CancellationToken;
-        // Asked in any case, so that a store that is missing or down is reported and not waited for.
-        var now = (await system.AskAsync(new Request { Status = new StatusRequest() }, cancellation)).Revision;
-        var after = request.HasAfterRevision ? request.AfterRevision : now;
-        await responseStream.WriteAsync(new Reply { Revision = after }, cancellation);
-        await foreach (var batch in system.FollowAsync(request.Prefix, after, GroupInfoSystem.MaxWatches / 2, cancellation))
-            await responseStream.WriteAsync(new Reply { Revision = batch.Revision, Batches = { batch } }, cancellation);
+        await foreach (var batch in system.FollowAsync(request.Prefix, request.AfterRevision, GroupInfoSystem.MaxWatches / 2, context.CancellationToken))
+            await responseStream.WriteAsync(batch, context.CancellationToken);
     }
 
     public override async Task<StoreStatus> GetStatus(StatusRequest request, ServerCallContext context)
@@ -40,7 +35,7 @@ internal sealed class InfoService(GroupInfoSystem system) : Info.InfoBase
         catch (GroupInfoException problem) when (problem.Fault == InfoFault.Unavailable)
         {
             var known = system.Session?.Births.Roster?.Keepers ?? [];
-            status = new StoreStatus { Problem = problem.Status.Detail.Replace(" See 'crux info status'.", "", StringComparison.Ordinal) };
+            status = new StoreStatus { Problem = problem.Status.Detail };
             status.Keepers.AddRange(known.Select(keeper => new KeeperStatus { Keeper = keeper }));
         }
         status.Store = system.Session?.Births.Birth?.Store ?? ByteString.Empty;

@@ -20,11 +20,14 @@ internal sealed class Replica
 
     private const int EntryOverheadBytes = 64;
 
+    private static readonly TimeSpan SpaceWarningTime = TimeSpan.FromMinutes(1);
+
     private readonly LogStore _store;
     private readonly GroupInfoOptions _options;
     private readonly Queue<(long Index, int Bytes, Action<Reply> Answer)> _writes = new();
     private readonly Queue<(long Round, Request Request, Action<Reply> Answer)> _reads = new();
     private readonly List<(string Prefix, long After, Instant Until, Action<Reply> Answer)> _polls = [];
+    private Instant _spaceProblemUntil;
     private long _waitingTerm;
     private long _uncommittedBytes;
 
@@ -42,7 +45,7 @@ internal sealed class Replica
 
     public long Applied { get; private set; }
 
-    /// <summary>Why the last command found no room on disk; null if it did.</summary>
+    /// <summary>Why a command of the last minute found no room on disk; null if the latest did.</summary>
     public string? SpaceProblem { get; private set; }
 
     public Keeper? Leader => Raft.Log.Roster.Keepers.FirstOrDefault(keeper => keeper.Replica == Raft.Leader);
@@ -68,7 +71,7 @@ internal sealed class Replica
     {
         var log = Raft.Log;
         if (Applied > log.Snapshot.Index)
-            log.Compact(new Snapshot { Index = Applied, Term = log.TermAt(Applied), Roster = log.RosterAt(Applied), Data = State.ToImage() }, _options.TrailingEntries);
+            log.Compact(new Snapshot { Index = Applied, Term = log.TermAt(Applied), Roster = log.RosterAt(Applied), Data = State.ToImage() }, _options.MessageBytes / 2);
     }
 
     /// <summary>Writes the log, applies what is committed, answers requests, and returns the messages to send.</summary>
@@ -84,6 +87,8 @@ internal sealed class Replica
         while (Raft.IsEstablished && _reads.TryPeek(out var read) && read.Round <= Raft.Replication!.MajorityRound)
             Read(now, read.Request, _reads.Dequeue().Answer);
         AnswerPolls(now);
+        if (now >= _spaceProblemUntil)
+            SpaceProblem = null;
         return messages;
     }
 
@@ -156,7 +161,7 @@ internal sealed class Replica
         }
         catch (IOException full)
         {
-            SpaceProblem = full.Message;
+            (SpaceProblem, _spaceProblemUntil) = (full.Message, now + SpaceWarningTime);
             answer(new Reply { Code = ReplyCode.NoSpace, Problem = full.Message, Leader = Leader });
             StepAside(now);
             return;

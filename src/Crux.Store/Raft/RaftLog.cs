@@ -67,9 +67,12 @@ internal sealed class RaftLog
     }
 
     /// <summary>Takes a snapshot of this log's own entries.</summary>
-    public void Compact(Snapshot snapshot, int trailingEntries)
+    /// <param name="trailingBytes">About this much of the covered entries stays in memory, so that a follower that is slightly behind needs no snapshot.</param>
+    public void Compact(Snapshot snapshot, int trailingBytes)
     {
-        var newBase = Math.Max(BaseIndex, snapshot.Index - trailingEntries);
+        var newBase = snapshot.Index;
+        for (var bytes = 0; newBase > BaseIndex && bytes < trailingBytes; newBase--)
+            bytes += this[newBase].CalculateSize();
         _baseTerm = TermAt(newBase);
         _entries.RemoveRange(0, (int)(newBase - BaseIndex));
         _rosters.RemoveAll(roster => roster.Index <= snapshot.Index);

@@ -24,6 +24,19 @@ internal sealed class DiskLogFile(string path) : ILogFile
         DurableFile.Replace(path, content);
     }
 
+    /// <summary>The other logs in this one's folder; none if the folder can't be read.</summary>
+    public string[] FindOthers()
+    {
+        try
+        {
+            return [.. Directory.GetFiles(System.IO.Path.GetDirectoryName(path)!, "*.log").Where(other => other != path)];
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
+
     /// <summary>Keeps a damaged file for inspection, and returns its new path.</summary>
     public string SetAside()
     {

@@ -1,0 +1,10 @@
+using Crux.Store.Wire;
+
+namespace Crux.Cli.Info;
+
+/// <summary>One line of <c>crux info watch</c>.</summary>
+internal sealed record InfoChangeJson(long Revision, string Kind, string Key, string? Value, string? ValueBase64)
+{
+    public static InfoChangeJson Of(long revision, Write write) =>
+        write.HasValue ? new(revision, "put", write.Key, InfoValue.TextOf(write.Value), InfoValue.Base64Of(write.Value)) : new(revision, "delete", write.Key, null, null);
+}

@@ -1,0 +1,4 @@
+namespace Crux.Cli.Info;
+
+/// <summary>The answer of <c>crux info list</c>.</summary>
+internal sealed record InfoListJson(long Revision, IReadOnlyList<InfoEntryJson> Entries);

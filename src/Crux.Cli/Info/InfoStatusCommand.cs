@@ -1,0 +1,57 @@
+using Crux.Cli.Text;
+using Crux.Store;
+using Crux.Store.Wire;
+using Command = System.CommandLine.Command;
+
+namespace Crux.Cli.Info;
+
+/// <summary><c>crux info status</c>: the store and its keepers.</summary>
+internal static class InfoStatusCommand
+{
+    /// <summary>A keeper that has been silent for longer is shown as away: it has missed several heartbeats.</summary>
+    private const int AwayAfterMs = 3000;
+
+    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("status", "Shows the store and its keepers. Exit code 1 if it is unavailable.")
+    {
+        Examples = [("crux info status", "revision, size and keepers"), ("crux info status --json | jq -r .leader", "the node that leads the keepers")],
+    }.Asking(terminal, options, async (run, info, call) =>
+    {
+        var reply = await info.GetStatusAsync(new StatusRequest(), call);
+        var isUp = reply.Problem.Length == 0;
+        long? Known(long figure) => isUp ? figure : null;
+        var keepers = reply.Keepers.OrderBy(it => it.Keeper.Name, NaturalOrder.Instance).Select(it => new InfoKeeperJson(
+            it.Keeper.Name, Words.Hex(it.Keeper.Node), it.Keeper.Address, it.Keeper.Rack, it.Leads ? "leader" : it.Keeper.Learner ? "learner" : "voter",
+            !isUp ? "unknown" : it.Lost ? "lost" : it.SilentMs > AwayAfterMs ? "away" : "up", Known(it.Behind), isUp ? it.SilentMs / 1000.0 : null)).ToList();
+        var status = new InfoStatusJson(
+            isUp, Words.Hex(reply.Store), keepers.Find(it => it.Role == "leader")?.Name, Known(reply.Term), Known(reply.Revision), Known(reply.OldestRevision), Known(reply.Keys),
+            Known(reply.SizeBytes), keepers);
+        run.Answer(() => status, screen => Print(status, screen));
+        foreach (var warning in reply.Warnings.Prepend(reply.Problem))
+            run.Warn(warning.Replace(", then see 'crux info status'", "", StringComparison.Ordinal).Replace(" See 'crux info status'.", "", StringComparison.Ordinal));
+        return isUp ? ExitCode.Ok : ExitCode.No;
+    });
+
+    private static void Print(InfoStatusJson status, Terminal terminal)
+    {
+        if (status.Store.Length > 0)
+            terminal.Out.WriteLine($"store     {status.Store}");
+        terminal.Out.WriteLine(status.Available ? $"leader    {status.Leader}, term {status.Term}" : "leader    none reached");
+        if (status.Available)
+        {
+            terminal.Out.WriteLine($"revision  {status.Revision}; a watch can start from {status.OldestRevision}");
+            terminal.Out.WriteLine($"keys      {status.Keys}, using {Words.Bytes((ulong)(status.SizeBytes ?? 0))} of {InfoLimits.MaxStoreBytes >> 20} MiB");
+        }
+        if (status.Keepers.Count == 0)
+            return;
+        terminal.Out.WriteLine();
+        var table = new TextTable("KEEPER", "ADDRESS", "RACK", "ROLE", "BEHIND", "STATE");
+        foreach (var keeper in status.Keepers)
+        {
+            var state = keeper.State == "away" ? $"away for {SpanText.Brief(TimeSpan.FromSeconds(keeper.SilentSeconds ?? 0))}" : keeper.State;
+            table.Add(
+                new Cell(keeper.Name, Tone.Strong), keeper.Address, keeper.Rack.Length > 0 ? keeper.Rack : "-", keeper.Role, keeper.Behind is { } behind ? $"{behind}" : "-",
+                new Cell(state, keeper.State == "up" ? Tone.Good : Tone.Warn));
+        }
+        table.Write(terminal);
+    }
+}
