@@ -13,5 +13,7 @@ public static class BuiltInSystems
         new("pastiche", context => new Pastiche.PasticheSystem(context)),
         new("muster", context => new Muster.MusterSystem(context)),
         new("picket", context => new Picket.PicketSystem(context)),
+        new("dean", context => new Dean.DeanSystem(context)),
+        new("lists", context => new Proctor.ProctorSystem(context)),
     ];
 }
