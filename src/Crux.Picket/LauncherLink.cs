@@ -128,7 +128,7 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
             // setsid forks and exits, so the launcher is no child of this process.
             var pid = Spawner.Start(
                 [Spawner.Tool("setsid"), "--fork", runtime.Fulcrum, "launcher", "--folder", Folder, "--transient"],
-                [$"DOTNET_ROOT={runtime.Root}", "DOTNET_EnableDiagnostics=0", "DOTNET_gcConcurrent=0", "DOTNET_GCgen0size=200000"],
+                [$"DOTNET_ROOT={runtime.Root}", "DOTNET_EnableDiagnostics=0", "DOTNET_gcConcurrent=0", "DOTNET_GCgen0size=200000", "MALLOC_ARENA_MAX=2"],
                 log);
             Libc.WaitPid(pid, out _, 0);
             reporter.LauncherStarted(Folder);

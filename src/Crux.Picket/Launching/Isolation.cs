@@ -23,6 +23,8 @@ internal sealed record Isolation(bool Users, bool Mounts, CgroupTree Cgroups)
                 yield return "Instances run as the same user as fulcrum, so they can read the node's key, use any service name and signal each other. "
                     + "To isolate them, run the launcher as root: 'systemctl enable --now fulcrum-launcher'.";
             }
+            if (Users && !Mounts)
+                yield return "The launcher may not create mount namespaces, so instances reach the node's socket only if all users may search the directories above it. Give it CAP_SYS_ADMIN, or run 'chmod o+x' on them.";
             if (!Cgroups.Limits)
                 yield return "The cpu and memory limits of instances are not enforced, because the launcher can't create cgroups with these controllers. Check 'findmnt -t cgroup,cgroup2'.";
         }

@@ -12,7 +12,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
     /// <summary>Further connections wait in the kernel.</summary>
     private const int MaxCalls = 256;
 
-    private const int SocketLevel = 1, PeerCredentials = 17;
+    private const int SocketLevel = 1, PeerCredentials = 17, NoSpace = 28;
 
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan HangUpPeriod = TimeSpan.FromSeconds(1);
@@ -117,9 +117,17 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
         catch (Exception problem) when (problem is not OutOfMemoryException)
         {
             // No call may end the launcher: it enforces leases.
-            return new() { Problem = problem is InstanceRefusedException ? problem.Message : $"The launcher failed: {problem.Message}" };
+            return new() { Problem = Explain(problem) };
         }
     }
+
+    private string Explain(Exception problem) => problem switch
+    {
+        InstanceRefusedException => problem.Message,
+        InvalidDataException => $"The artifact can't be unpacked: {problem.Message}",
+        _ when problem.Message.Contains(Marshal.GetPInvokeErrorMessage(NoSpace), StringComparison.Ordinal) => $"The disk that holds {site.Folder} is full. Free some space there.",
+        _ => $"The launcher failed: {problem.Message}",
+    };
 
     private Reply Answer(Request request, NetworkStream stream)
     {
