@@ -32,7 +32,7 @@ internal sealed class Upload : IDisposable
             throw new Failure(ExitCode.Refused, Path.Exists(path) ? $"{path} can't be read: {problem.Message}" : $"There is no file at {path}.");
         }
         if (file.CanSeek)
-            return await HashAsync(file, progress, cancellationToken);
+            return Hash(file, progress, cancellationToken);
         await using (file)
             return await OfOutputAsync(spool => file.CopyToAsync(spool, cancellationToken), progress, cancellationToken);
     }
@@ -54,7 +54,7 @@ internal sealed class Upload : IDisposable
             await spool.DisposeAsync();
             throw;
         }
-        return await HashAsync(spool, progress, cancellationToken);
+        return Hash(spool, progress, cancellationToken);
     }
 
     /// <summary>Sends the bytes unless the node has them, and returns when enough nodes have them on disk.</summary>
@@ -65,7 +65,7 @@ internal sealed class Upload : IDisposable
             using var call = new FileDesk.FileDeskClient(node.Invoker).Put(cancellationToken: token);
             await TryWriteAsync(call, new PutRequest { Header = new HeldFile { Checksum = Checksum.ToString(), SizeBytes = SizeBytes } });
             if (await call.ResponseStream.MoveNext(token) && call.ResponseStream.Current.SendContent)
-                await SendContentAsync(call, progress, moved, token);
+                await SendContentAsync(call, progress, moved);
             await call.RequestStream.CompleteAsync();
             var last = new PutReply();
             await foreach (var reply in call.ResponseStream.ReadAllAsync(token))
@@ -91,14 +91,16 @@ internal sealed class Upload : IDisposable
             Paragraph.Write(run.Terminal.Error, run.Terminal, new Cell("!", Tone.Warn), warning);
     }
 
-    private static async Task<Upload> HashAsync(FileStream content, ProgressLine progress, CancellationToken cancellationToken)
+    // Reads are synchronous here: an asynchronous one changes threads for every chunk.
+    private static Upload Hash(FileStream content, ProgressLine progress, CancellationToken cancellationToken)
     {
         try
         {
             using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
             var (buffer, totalBytes) = (new byte[PasticheLimits.ChunkBytes], content.Length);
-            while (await content.ReadAsync(buffer, cancellationToken) is > 0 and var read)
+            while (content.Read(buffer) is > 0 and var read)
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 if (Math.Max(totalBytes, content.Position) > PasticheLimits.MaxFileBytes)
                     throw new Failure(ExitCode.Refused, $"The file is larger than {PasticheLimits.MaxFileBytes >> 30} GiB, which is the limit. Split it.");
                 hash.AppendData(buffer, 0, read);
@@ -108,7 +110,7 @@ internal sealed class Upload : IDisposable
         }
         catch
         {
-            await content.DisposeAsync();
+            content.Dispose();
             throw;
         }
     }
@@ -127,12 +129,11 @@ internal sealed class Upload : IDisposable
         }
     }
 
-    private async Task SendContentAsync(AsyncDuplexStreamingCall<PutRequest, PutReply> call, ProgressLine progress, Action moved, CancellationToken cancellationToken)
+    private async Task SendContentAsync(AsyncDuplexStreamingCall<PutRequest, PutReply> call, ProgressLine progress, Action moved)
     {
         var buffer = new byte[PasticheLimits.ChunkBytes];
         _content.Position = 0;
-        while (await _content.ReadAsync(buffer, cancellationToken) is > 0 and var read
-            && await TryWriteAsync(call, new PutRequest { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, read)) }))
+        while (_content.Read(buffer) is > 0 and var read && await TryWriteAsync(call, new PutRequest { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, read)) }))
         {
             moved();
             progress.Show("Uploading", _content.Position, SizeBytes);

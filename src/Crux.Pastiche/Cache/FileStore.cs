@@ -14,6 +14,7 @@ internal sealed class FileStore
     private const long MaxReserveBytes = 256 << 20;
 
     private const int ReserveShare = 20;
+    private const int ReadBytes = 4 * PasticheLimits.ChunkBytes;
     private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     private readonly Lock _gate = new();
@@ -82,12 +83,13 @@ internal sealed class FileStore
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(Checksum sum, FileStream file, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        using var lease = MemoryPool<byte>.Shared.Rent(PasticheLimits.ChunkBytes);
-        var buffer = lease.Memory[..PasticheLimits.ChunkBytes];
+        using var lease = MemoryPool<byte>.Shared.Rent(ReadBytes);
+        var buffer = lease.Memory;
         while (await ReadChunkAsync(file, buffer, cancellationToken) is > 0 and var read)
         {
             hash.AppendData(buffer.Span[..read]);
-            yield return buffer[..read];
+            for (var start = 0; start < read; start += PasticheLimits.ChunkBytes)
+                yield return buffer[start..Math.Min(read, start + PasticheLimits.ChunkBytes)];
         }
         if (Checksum.FromHash(hash.GetHashAndReset()) == sum)
             yield break;

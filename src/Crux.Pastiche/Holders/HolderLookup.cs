@@ -7,7 +7,7 @@ internal sealed class HolderLookup(HolderTable table, InventoryDriver inventory,
     /// <summary>Members asked directly in one look-up. A larger flock is sampled at random.</summary>
     private const int MaxAsked = 16;
 
-    /// <summary>A node that takes longer is treated as if it had not answered.</summary>
+    /// <summary>A node that takes longer is treated as if it had not answered. It is less than the default timeout of the CLI.</summary>
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(3);
 
     /// <summary>What this node's own table says. Only the leader's is filled.</summary>
@@ -29,13 +29,14 @@ internal sealed class HolderLookup(HolderTable table, InventoryDriver inventory,
     }
 
     /// <summary>The leader's answer, corrected by what members say themselves. The table lags by a moment, and by seconds after an election.</summary>
-    public async Task<FileListing> ListAsync(IReadOnlyCollection<Checksum> only, CancellationToken cancellationToken)
+    /// <param name="limit">How long to wait for a member; by default <see cref="AnswerLimit"/>.</param>
+    public async Task<FileListing> ListAsync(IReadOnlyCollection<Checksum> only, CancellationToken cancellationToken, TimeSpan? limit = null)
     {
         var view = network.View.Current;
         var peers = FileNetwork.LiveMembers(view).Where(member => member.Id != view.Self).Shuffle().Take(MaxAsked).ToList();
         var fromLeader = AskLeaderAsync(only, cancellationToken);
         var answers = await Task.WhenAll(peers.Select(peer =>
-            TryAsync(() => network.Connect(peer).HoldingsAsync(RequestFor(only), deadline: network.DeadlineIn(AnswerLimit), cancellationToken: cancellationToken), cancellationToken)));
+            TryAsync(() => network.Connect(peer).HoldingsAsync(RequestFor(only), deadline: network.DeadlineIn(limit ?? AnswerLimit), cancellationToken: cancellationToken), cancellationToken)));
         var inventories = new Dictionary<NodeId, Inventory> { [view.Self] = inventory.Describe(only) };
         foreach (var (peer, answer) in peers.Zip(answers))
         {

@@ -111,6 +111,9 @@ internal sealed class Fetcher(FileStore store, HolderLookup lookup, FileNetwork 
             yield return holder;
         foreach (var holder in Sample(await lookup.ListAsync([sum], stopping)))
             yield return holder;
+        // An overloaded holder may have missed the short limit.
+        foreach (var holder in Sample(await lookup.ListAsync([sum], stopping, PasticheLimits.StallLimit)))
+            yield return holder;
     }
 
     private async Task PullAsync(Checksum sum, Member source, CancellationToken stopping)
