@@ -27,7 +27,7 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
     private static readonly TimeSpan SealCheckPeriod = TimeSpan.FromSeconds(5);
 
     /// <summary>A call gives up this long before its caller's deadline, so that the caller gets the reason.</summary>
-    private static readonly TimeSpan AnswerMargin = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan AnswerMargin = TimeSpan.FromMilliseconds(750);
 
     private readonly NodeContext _context;
     private readonly GroupInfoOptions _options;

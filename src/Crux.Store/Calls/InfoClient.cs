@@ -56,7 +56,7 @@ internal sealed class InfoClient(GroupInfoOptions options, MonotonicClock clock,
                     break;
             }
             session.Locator.Suggest(reply.Leader);
-            await Signal.WaitAsync(change, pause, clock, cancellationToken);
+            await Signal.WaitAsync(change, pause < Until(deadline) ? pause : Until(deadline), clock, cancellationToken);
             pause = TimeSpan.FromTicks(Math.Clamp(2 * pause.Ticks, FirstPause.Ticks, LongestPause.Ticks));
         }
         throw isUncertain
@@ -64,15 +64,17 @@ internal sealed class InfoClient(GroupInfoOptions options, MonotonicClock clock,
             : new GroupInfoException(InfoFault.Unavailable, request.Commit is null ? problem : $"Nothing was written. {problem}");
     }
 
+    private TimeSpan Until(Instant deadline) => TimeSpan.FromTicks(Math.Max(0, (deadline - clock.Now()).Ticks));
+
     private async Task SearchAsync(InfoSession session, Instant deadline, CancellationToken cancellationToken)
     {
         var search = session.Locator.SearchAsync(session.Ended);
-        await Signal.WaitAsync(search, TimeSpan.FromTicks(Math.Max(0, (deadline - clock.Now()).Ticks)), clock, cancellationToken);
+        await Signal.WaitAsync(search, Until(deadline), clock, cancellationToken);
     }
 
     private async Task<Reply> AttemptAsync(InfoSession session, Request request, Instant deadline, CancellationToken cancellationToken)
     {
-        var left = deadline - clock.Now();
+        var left = Until(deadline);
         if (left < ShortestAttempt || session.Locator.Leader is not { } leader || session.Peers.Find(leader) is not { } member)
             return new Reply { Code = ReplyCode.NotLeader };
         // A write leaves time for a retry at another leader. A large listing may need all the time.
@@ -82,11 +84,14 @@ internal sealed class InfoClient(GroupInfoOptions options, MonotonicClock clock,
         try
         {
             var call = member.Id == session.Peers.View.Self ? session.AskAsync(request, attempt.Token) : session.Peers.AskAsync(member, request, limit, attempt.Token);
-            // A leader that froze never answers, so the call ends when this node learns of another.
+            // A leader that froze never answers, so the call ends soon after this node learns of another.
             for (var change = changed.Next; !call.IsCompleted; change = changed.Next)
             {
                 if (session.Keeper.View.Leader is { } newer && newer.Replica != leader.Replica)
-                    await attempt.CancelAsync();
+                {
+                    attempt.CancelAfter(LongestPause);
+                    break;
+                }
                 await Task.WhenAny(call, change);
             }
             return await call;

@@ -27,7 +27,7 @@ internal sealed class Replica
     private readonly Queue<(long Index, int Bytes, Action<Reply> Answer)> _writes = new();
     private readonly Queue<(long Round, Request Request, Action<Reply> Answer)> _reads = new();
     private readonly List<(string Prefix, long After, Instant Until, Action<Reply> Answer)> _polls = [];
-    private Instant _spaceProblemUntil;
+    private Instant _spaceProblemUntil, _handOverAt;
     private long _waitingTerm;
     private long _uncommittedBytes;
 
@@ -163,7 +163,12 @@ internal sealed class Replica
         {
             (SpaceProblem, _spaceProblemUntil) = (full.Message, now + SpaceWarningTime);
             answer(new Reply { Code = ReplyCode.NoSpace, Problem = full.Message, Leader = Leader });
-            StepAside(now);
+            // At most once in a while, or leadership would circle when all disks are full.
+            if (now >= _handOverAt)
+            {
+                _handOverAt = now + (10 * _options.ElectionTimeout);
+                StepAside(now);
+            }
             return;
         }
         _uncommittedBytes += bytes;

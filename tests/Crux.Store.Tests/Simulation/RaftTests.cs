@@ -125,6 +125,19 @@ public sealed class RaftTests
         Assert.True(Ask(cluster, cluster.Leader!, Put("large", 100_000)).Succeeded);
     }
 
+    [Fact]
+    public void Leadership_does_not_circle_when_all_disks_are_full()
+    {
+        var (cluster, leader) = Start(3);
+        var term = leader.Raft.Log.Term;
+        Assert.True(Ask(cluster, leader, Put("small", 1)).Succeeded);
+        Array.ForEach(cluster.Files, file => file.IsFull = true);
+        for (var step = 0; step < 100; step++, cluster.Step())
+            cluster.Leader?.Ask(cluster.Now, Put("large", 100_000), reply => Assert.NotEqual(ReplyCode.Ok, reply.Code));
+
+        Assert.InRange(cluster.Leader!.Raft.Log.Term, term + 1, term + 3);
+    }
+
     private static (SimulatedCluster, Replica) Start(int keepers)
     {
         var cluster = new SimulatedCluster(new SeededRandom(7), keepers);
