@@ -12,7 +12,10 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20), LongestPause = TimeSpan.FromMilliseconds(500);
 
-    // A launcher that does not answer within this time is reported, and started again if it is the node's own.
+    // Between two starts of a launcher that exits before it answers.
+    private static readonly TimeSpan StartPause = TimeSpan.FromSeconds(2);
+
+    // A launcher that does not answer within this time is reported.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
 
     private readonly bool _isOwn = string.IsNullOrEmpty(options.Launcher);
@@ -61,9 +64,9 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
                 }
                 else if (time.GetElapsedTime(since) > Patience)
                 {
-                    Fail(_isOwn && problem.InnerException is not null ? $"The launcher does not start. Read {Path.Combine(Folder, "launcher.log")}." : problem.Message);
+                    Fail(_isOwn && problem.InnerException is not null ? $"The launcher does not start. Read {LauncherLog.PathIn(Folder)}." : problem.Message);
                 }
-                if (_isOwn && (startedAt is null || time.GetElapsedTime(startedAt.Value) > Patience / 3) && TryStart())
+                if (_isOwn && (startedAt is null || time.GetElapsedTime(startedAt.Value) > StartPause) && TryStart())
                     startedAt = time.GetTimestamp();
             }
             await Task.Delay(pause, time, stopping);
@@ -115,16 +118,13 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
     {
         try
         {
-            if (Launcher.FindPid(Folder) is not null)
+            if (LauncherLog.IsInUse(Folder) || Launcher.FindPid(Folder) is not null)
                 return false;
             var runtime = DotnetRuntime.Find();
             if (!File.Exists(runtime.Fulcrum))
                 throw new IOException($"{runtime.Fulcrum} is missing. Install fulcrum beside this program.");
             Directory.CreateDirectory(Folder).UnixFileMode = Modes.Searchable;
-            var logPath = Path.Combine(Folder, "launcher.log");
-            if (File.Exists(logPath))
-                File.Move(logPath, logPath + ".old", overwrite: true);
-            using var log = Libc.Open(logPath, Libc.WriteOnly | Libc.Create);
+            using var log = LauncherLog.Create(Folder);
             // setsid forks and exits, so the launcher is no child of this process.
             var pid = Spawner.Start(
                 [Spawner.Tool("setsid"), "--fork", runtime.Fulcrum, "launcher", "--folder", Folder, "--transient"],

@@ -145,6 +145,7 @@ public sealed class ProcessTests
         {
             await lab.Picket.StartAsync(Sleeper($"s{i}").With(spec => spec.Exclusive = true), null, Cancel);
             await lab.Picket.StopAsync($"s{i}", Cancel);
+            await lab.WhenAsync($"s{i}", InstancePhase.Stopped);
         }
         await UntilAsync(async () => (await lab.ListAsync()).Count == InstanceTable.MaxStopped && !Directory.Exists(lab.FolderOf("s0")), "the oldest to be removed");
     }

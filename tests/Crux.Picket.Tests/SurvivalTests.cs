@@ -109,6 +109,18 @@ public sealed class SurvivalTests
     }
 
     [Fact]
+    public async Task Killing_all_also_ends_a_launcher_that_is_still_starting()
+    {
+        await using var lab = await StartAsync();
+        var starting = lab.Picket.StartAsync(Sleeper("a"), null, Cancel);
+        await UntilAsync(() => LauncherLog.IsInUse(lab.LauncherFolder), "the node to start a launcher");
+        await lab.Flock.CrashAsync(1);
+        await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        PicketSystem.KillAll(lab.Context.Options.StateDirectory);
+        Assert.False(LauncherLog.IsInUse(lab.LauncherFolder));
+    }
+
+    [Fact]
     public async Task A_shutdown_gives_each_instance_sigterm_and_waits_for_it()
     {
         await using var lab = await StartAsync();

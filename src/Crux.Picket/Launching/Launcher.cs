@@ -69,7 +69,7 @@ public static class Launcher
         {
             using var launcher = LauncherLock.FindHolder(folder);
             launcher?.Signal(Libc.SigKill);
-            return LauncherLock.TryTake(folder);
+            return LauncherLog.IsInUse(folder) ? null : LauncherLock.TryTake(folder);
         });
         var parent = LauncherSite.InstancesIn(folder);
         var instances = (Directory.Exists(parent) ? Directory.GetDirectories(parent) : []).Select(path => new InstanceFolder(path)).Select(it => (Folder: it, State: it.ReadState())).ToList();

@@ -8,7 +8,7 @@ internal static unsafe partial class Libc
 {
     public const int SigKill = 9, SigTerm = 15;
     public const int ReadOnly = 0, WriteOnly = 1, ReadWrite = 2, Create = 0x40, NonBlocking = 0x800, CloseOnExec = 0x80000, PathOnly = 0x200000;
-    public const int LockExclusive = 2, LockNoWait = 4, Unlock = 8;
+    public const int LockShared = 1, LockExclusive = 2, LockNoWait = 4, Unlock = 8;
     public const int Interrupted = 4, TryAgain = 11;
     public const int BootClock = 7;
     public const uint OwnerReadWrite = 0x180;
