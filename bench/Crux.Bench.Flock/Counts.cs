@@ -1,6 +1,6 @@
 namespace Crux.Bench.Flock;
 
-/// <summary>Which of many seeds a promise is about.</summary>
+/// <summary>How the values of several seeds are compared with a limit.</summary>
 internal enum Counts
 {
     /// <summary>The 99th of 100.</summary>
@@ -9,7 +9,7 @@ internal enum Counts
     /// <summary>The worst.</summary>
     Worst,
 
-    /// <summary>The least: at least so much is promised.</summary>
+    /// <summary>The least; the limit is a minimum.</summary>
     Least,
 
     /// <summary>All together.</summary>

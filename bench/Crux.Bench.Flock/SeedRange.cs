@@ -10,15 +10,12 @@ internal readonly record struct SeedRange(ulong First, ulong Last)
     /// <summary>The most seeds of one bench.</summary>
     public const ulong MaxSeeds = 1_000_000;
 
-    /// <summary>From 1 on, as many as are promised.</summary>
-    public static SeedRange All { get; } = new(1, ulong.MaxValue);
-
-    public bool IsAll => this == All;
+    public int Count => (int)(Last - First + 1);
 
     /// <summary>Reads <c>A..B</c>.</summary>
     public static bool TryParse(string text, out SeedRange seeds)
     {
-        seeds = All;
+        seeds = default;
         if (text.Split("..") is not [var from, var to] || !TryParseSeed(from, out var first) || !TryParseSeed(to, out var last) || first < 1 || last < first || last - first >= MaxSeeds)
             return false;
         seeds = new SeedRange(first, last);

@@ -25,9 +25,10 @@ public sealed class TickerTests
     [Fact]
     public void A_run_reports_to_it()
     {
-        var batch = new Batch("few", ScenarioLibrary.Read("cold-1k") with { Nodes = 8 }, 1, []) { Ticker = new Ticker(_clock, _told.Add) };
+        using var log = new StringWriter();
+        var measurement = new Measurement(new Request("cold-1k", new(3, 3), 1), TextWriter.Null, log, _clock);
         _clock.Advance(Ticker.Period);
-        batch.Run(3, 1, TimeSpan.FromHours(1), TestContext.Current.CancellationToken);
-        Assert.Contains("few, seed 3", Assert.Single(_told), StringComparison.Ordinal);
+        measurement.Run([Targets.All[0] with { Scenario = ScenarioLibrary.Read("cold-1k") with { Nodes = 8 } }], TestContext.Current.CancellationToken);
+        Assert.StartsWith("  after 1 min: cold-1k, 8 nodes, loss 0.01, seed 3", log.ToString(), StringComparison.Ordinal);
     }
 }
