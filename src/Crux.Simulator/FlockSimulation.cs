@@ -66,12 +66,6 @@ public sealed partial class FlockSimulation : IDisposable
     /// <summary>Hears every event that any node raises: the time, the node, the event. For transcripts; it must not touch the world.</summary>
     public Action<TimeSpan, int, FlockEvent>? Witness { get; set; }
 
-    /// <summary>
-    /// Work beside the history, which one of several workers does before any other, while the rest go on without it: a piece with each call, and false
-    /// where there is none for now. It must neither throw nor touch the world. Set it before time passes.
-    /// </summary>
-    public Func<bool>? Chore { get; set; }
-
     /// <summary>How many nodes there are, on or off.</summary>
     public int Count => _nodes.Count;
 

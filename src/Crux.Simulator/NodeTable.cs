@@ -1,5 +1,3 @@
-using Crux.Machines;
-
 namespace Crux.Simulator;
 
 /// <summary>Something of every node, side by side: whoever looks it up, or at all of it, need not fetch the memory of the nodes.</summary>
@@ -17,12 +15,5 @@ internal sealed class NodeTable<T>
         if (_count == _rows.Length)
             Array.Resize(ref _rows, 2 * _count);
         _rows[_count++] = row;
-    }
-
-    /// <summary>Has the processor fetch a row, up to where the next begins.</summary>
-    public void Fetch(int node)
-    {
-        Prefetch.Element(_rows, node);
-        Prefetch.Element(_rows, node + 1);
     }
 }

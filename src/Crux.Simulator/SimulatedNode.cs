@@ -86,9 +86,6 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
 
     public FlockMachine? Machine { get; private set; }
 
-    /// <summary>That of its machine, to be fetched together with that.</summary>
-    public Footprint? Footprint { get; private set; }
-
     public Plug Plug => new(Address, Wire);
 
     public bool IsOn => Machine is not null;
@@ -206,7 +203,6 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
         Salts.Add(Machine.Life.Salt);
         // As a daemon does.
         Array.Clear(bootSecret);
-        Footprint = Machine.Footprint;
         boots.Add(Machine);
         View.Forget();
     }
@@ -214,7 +210,7 @@ internal sealed class SimulatedNode : IViewWitness, IDisposable
     public void Stop()
     {
         Machine?.Dispose();
-        (Machine, Footprint) = (null, null);
+        Machine = null;
         Disk.Crash();
         IsPaused = false;
         ScheduledAt = long.MaxValue;

@@ -47,32 +47,6 @@ public sealed class SimTests
     }
 
     [Fact]
-    public async Task A_large_world_begins_anew_with_a_heap_for_all_cores()
-    {
-        var start = ProcessRun.Prepare("sim", "run", "cold-1k", "--nodes", "3000");
-        start.Environment.Remove("DOTNET_gcServer");
-        using var process = Process.Start(start)!;
-        var arguments = "";
-        var isAnew = false;
-        while (!isAnew && !process.HasExited)
-        {
-            await Task.Yield();
-            try
-            {
-                isAnew = File.ReadAllText($"/proc/{process.Id}/environ").Split('\0').Contains("DOTNET_gcServer=1");
-                arguments = File.ReadAllText($"/proc/{process.Id}/cmdline");
-            }
-            catch (IOException)
-            {
-                // It has just ended.
-            }
-        }
-        process.Kill();
-        Assert.True(isAnew);
-        Assert.EndsWith("sim\0run\0cold-1k\0--nodes\03000\0", arguments, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task A_scenario_comes_through_a_pipe_too()
     {
         var start = new ProcessStartInfo("bash");

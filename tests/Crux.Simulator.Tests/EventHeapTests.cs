@@ -26,9 +26,9 @@ public sealed class EventHeapTests
     }
 
     [Fact]
-    public void An_agenda_shows_what_comes_next_whenever_it_was_put_there()
+    public void The_earliest_event_comes_next_whenever_it_was_pushed()
     {
-        var (agenda, random, model, now) = (new Agenda(), new SeededRandom(2), new SortedSet<(long At, ulong Order)>(), 0L);
+        var (agenda, random, model, now) = (new EventHeap(), new SeededRandom(2), new SortedSet<(long At, ulong Order)>(), 0L);
         for (var i = 0UL; i < 10_000; i++)
         {
             if (model.Count == 0 || random.Next(2) == 0)
@@ -43,7 +43,7 @@ public sealed class EventHeapTests
                 Assert.Equal(model.Min, (now = next.At, next.Order));
                 model.Remove(model.Min);
             }
-            Assert.Equal(model.Take(Agenda.Sight), agenda.Next.ToArray().Select(it => (it.At, it.Order)));
+            Assert.Equal(model.Count == 0 ? long.MaxValue : model.Min.At, agenda.NextAt);
         }
     }
 }

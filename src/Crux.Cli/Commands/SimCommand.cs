@@ -47,11 +47,7 @@ internal static class SimCommand
                 stop => Task.Run(
                     () =>
                     {
-                        var scenario = Read(parsed.GetValue(file)!, out var isPipe);
-                        var size = parsed.GetValue(nodes) ?? scenario.Nodes;
-                        // What came through a pipe can't be read again.
-                        if (!isPipe && SimulationRuntime.PaysFor(scenario with { Nodes = size }, parsed.GetValue(seeds)!.Value))
-                            SimulationRuntime.Choose(size);
+                        var scenario = Read(parsed.GetValue(file)!);
                         return new SimRun(run, parsed.GetValue(seed), parsed.GetValue(seeds)!.Value, parsed.GetValue(parallel) ?? Environment.ProcessorCount, parsed.GetValue(svg))
                             .Run(scenario, parsed.GetValue(nodes), parsed.GetValue(loss), stop);
                     },
@@ -87,16 +83,14 @@ internal static class SimCommand
         return command;
     }
 
-    private static ScenarioFile Read(string file, out bool isPipe)
+    private static ScenarioFile Read(string file)
     {
-        isPipe = false;
         try
         {
             if (File.Exists(file))
             {
                 using var stream = File.OpenRead(file);
                 var bytes = new byte[ScenarioReader.MaxBytes + 1];
-                isPipe = !stream.CanSeek;
                 return ScenarioReader.Read(file, bytes.AsSpan(0, stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false)));
             }
             if (ScenarioLibrary.Names.Contains(file))

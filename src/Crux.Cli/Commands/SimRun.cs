@@ -56,7 +56,7 @@ internal sealed class SimRun(CommandRun run, ulong seed, int seeds, int parallel
     private int RunOne(ScenarioFile scenario, Func<ulong, string> replay, CancellationToken stop)
     {
         var shown = Stopwatch.StartNew();
-        var simulation = new ScenarioRun(scenario, seed, Math.Min(Math.Min(parallel, Environment.ProcessorCount), ScenarioRun.MaxWorkers)) { Chore = SimulationRuntime.Chore };
+        var simulation = new ScenarioRun(scenario, seed, Math.Min(Math.Min(parallel, Environment.ProcessorCount), ScenarioRun.MaxWorkers));
         if (run.Terminal.IsWatched)
         {
             simulation.Progress = point =>

@@ -30,9 +30,6 @@ public sealed partial class FlockMachine
         set => _state.View.Known = value;
     }
 
-    /// <summary>What to fetch before a call.</summary>
-    public Footprint Footprint { get; }
-
     /// <summary>The incarnation and the boot under which this node lives.</summary>
     public (uint Incarnation, ulong Salt) Life => (_state.Me.Record.Incarnation, _state.Me.Record.Salt);
 
@@ -90,7 +87,7 @@ public sealed partial class FlockMachine
     {
         ArgumentNullException.ThrowIfNull(members);
         Enter(now, outbox);
-        if (!Gossip.Sections.TryRead(new Codec.WireReader(members.Sections), outbox.Scratch.Sections, null, out var sections))
+        if (!Gossip.Sections.TryRead(new Codec.WireReader(members.Sections), outbox.Scratch.Sections, out var sections))
             throw new InvalidOperationException("The recollection's records can't be read back.");
         _census.Learn(sections, _state.Self.Address, isSpread: false);
         _state.View.ForgetInflux();

@@ -128,20 +128,6 @@ public sealed partial class FlockMachine : IDisposable
         _probation = new Probation(_state, _census, _leadership, _introductions);
         (_introductions.Probation, _census.IsOnProbation, _census.AsksFirst) = (_probation, () => _probation.IsUnderWay, _probation.AsksFirst);
         _reception = new Reception(_state, _introductions, exchange, _exchanges, _blobs, new BlobAnswers(_state, mail), _herald, _census, _leadership, detection, _settlement, _goodbye, _orderExchange, _births, _foreigners, _attributes, _keys, _clones, _election);
-        // By the order in which the parts are made here: each extent takes in those that follow its first (ADR 0044).
-        Footprint = new Footprint(
-            _state, observers, _election.Fenced, _keys,
-            ofEveryCall:
-            [
-                new(_state, 9), new(_state.BlobsWanted, 3), new(_state.Random, 14), new(_state.Gate.Rations, 3), new(_state.Gate.Cookies, 11), new(mail, 3), new(_rumors, 10),
-                new(_census, 6), new(detection, 3), new(_detector, 5), new(_settlement, 3), new(exchange, 5), new(_clones, 2), new(_reception, 4), new(_state.Me, 3),
-            ],
-            ofEveryStep:
-            [
-                new(observers, 10), new(_leadership, 18), new(_keys, 20), new(_state.Admission, 4), new(alarms, 4), new(_roll, 3), new(detection, 32), new(callbacks, 4), new(pendingSeal, 5),
-                new(_election.Roll, 12), new(_refounding, 2), new(_births, 3), new(_foreigners, 3), new(_herald, 2), new(_scanner, 9), new(_snapshots, 2), new(_probation, 3),
-            ]);
-        // Large and seldom used: not between the others.
         _unread = new UnreadDatagrams();
         _ranAt = now;
         NextDeadline = now;
@@ -320,7 +306,6 @@ public sealed partial class FlockMachine : IDisposable
             NextDeadline = _snapshots.Due;
             return;
         }
-        Footprint.FetchStep();
         _clones.Tick();
         if (_state.AsideFor is null)
             StepAsMember();

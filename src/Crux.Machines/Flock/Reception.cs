@@ -26,8 +26,6 @@ internal sealed class Reception(
     public bool TryTake(NetAddress from, ReadOnlySpan<byte> datagram, out RejectReason reason)
     {
         (IsPlain, WasHello) = (false, false);
-        // A hint and no more: the acquaintance's entry comes while the frame is opened.
-        state.View.FindBlock(BlockId.Of(from))?.Met.Fetch(BlockId.SlotOf(from));
         var isOpen = state.Gate.TryOpen(state.Now, from, datagram, state.Outbox.Scratch.Opened, out var header, out var payload, out reason);
         // A doubt about this node may lie seconds back in its socket, or have found no room. Not for a beat: those that are behind would keep each other so.
         if (state.Pace.IsBehind && !(isOpen && payload is [(byte)MessageKind.Beat, ..]))
@@ -262,7 +260,7 @@ internal sealed class Reception(
     {
         _claims.Clear();
         GossipCodec.ReadClaims(ref reader, _claims);
-        if (!Sections.TryRead(reader, state.Outbox.Scratch.Sections, state.View.Blocks, out var sections))
+        if (!Sections.TryRead(reader, state.Outbox.Scratch.Sections, out var sections))
             return false;
         census.Learn(sections, sender.Address, isSpread: true);
         exchange.Correct(sender, census.Outdated);

@@ -19,7 +19,6 @@ internal sealed class Crew : IDisposable
     private const int Working = 2;
 
     private readonly Action<int> _work;
-    private readonly Func<bool>? _chore;
     private readonly Thread[] _helpers;
     private readonly SemaphoreSlim[] _beds;
     private readonly int[] _asleep;
@@ -29,10 +28,9 @@ internal sealed class Crew : IDisposable
     /// <summary>Starts the threads; the owner is one of <paramref name="workers"/> itself.</summary>
     /// <param name="workers">How many, the owner included.</param>
     /// <param name="work">What a worker does, by number: it takes of the work as long as there is some, so that one alone can do it all. It must not throw.</param>
-    /// <param name="chore">What the first helper does before any work, piece by piece until it says false; nobody waits for it. It must not throw.</param>
-    public Crew(int workers, Action<int> work, Func<bool>? chore = null)
+    public Crew(int workers, Action<int> work)
     {
-        (_work, _chore) = (work, chore);
+        _work = work;
         _beds = [.. Enumerable.Range(1, workers - 1).Select(_ => new SemaphoreSlim(0))];
         _asleep = new int[workers - 1];
         _doing = new int[workers - 1];
@@ -92,8 +90,6 @@ internal sealed class Crew : IDisposable
         var patience = MostSpins;
         while (!_isOver)
         {
-            if (number == 1 && _chore?.Invoke() == true)
-                continue;
             if (!Spin(ref doing, ref patience))
                 Sleep(number - 1);
             if (Interlocked.CompareExchange(ref doing, Working, Invited) != Invited)

@@ -273,8 +273,6 @@ internal sealed partial class Shard
     private void SendAll(SimulatedNode node)
     {
         foreach (ref readonly var datagram in _outbox.Datagrams)
-            _world.Wire.Fetch(datagram.To);
-        foreach (ref readonly var datagram in _outbox.Datagrams)
             _world.Wire.Send(Now, node, datagram.To, datagram.Reach, _outbox.BytesOf(datagram));
     }
 

@@ -17,7 +17,7 @@ internal sealed partial class Shard
 
     private readonly FlockSimulation _world;
     private readonly List<SimulatedNode> _nodes;
-    private readonly Agenda _agenda = new();
+    private readonly EventHeap _agenda = new();
     private readonly FlockOutbox _outbox = new();
     private readonly Shard[] _all;
     private readonly HashSet<int> _failed = [];
@@ -103,7 +103,6 @@ internal sealed partial class Shard
             _doors[Number].Horizon = happening.At;
             if (IsAmongOthers && Events % MailEvery == 0)
                 TakeMail();
-            Foresee();
             (Now, _order, _steps) = (happening.At, happening.Order, 0);
             Events++;
             var node = _nodes[happening.Node];

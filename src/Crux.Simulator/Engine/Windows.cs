@@ -132,7 +132,7 @@ internal sealed class Windows : IDisposable
 
     private void RunTogether(long start)
     {
-        _crew ??= new Crew(_workers, Work, _world.Chore);
+        _crew ??= new Crew(_workers, Work);
         foreach (var shard in _shards)
             (shard.IsAmongOthers, _doors[shard.Number].Horizon) = (true, start);
         _crew.Run();

@@ -33,20 +33,6 @@ internal sealed class WitnessedCipherSource(IFrameCipherSource inner, Action<str
         return cipher;
     }
 
-    /// <summary>Has the processor fetch the places of a boot's ciphers.</summary>
-    public void FetchPlaces(ulong salt)
-    {
-        if (_shared is not null)
-            Prefetch.Element(_shared, RowOf(salt));
-    }
-
-    /// <summary>And then those.</summary>
-    public void Fetch(ulong salt)
-    {
-        for (var i = 0; i < Row && _shared is not null; i++)
-            Prefetch.Lines(_shared[RowOf(salt) + i], 2);
-    }
-
     public void Authenticate(ReadOnlySpan<byte> key, ReadOnlySpan<byte> text, Span<byte> mac) => inner.Authenticate(key, text, mac);
 
     public SealLedger LedgerOf(UInt128 key)

@@ -1,4 +1,3 @@
-using Crux.Machines;
 using Crux.Simulator.Time;
 
 namespace Crux.Simulator.Network;
@@ -56,13 +55,6 @@ internal sealed class Wire(List<SimulatedNode> nodes, AddressPlaces places)
         while (nodes[head].NextAtAddress != node.Index)
             head = nodes[head].NextAtAddress;
         nodes[head].NextAtAddress = node.NextAtAddress;
-    }
-
-    /// <summary>Has the processor fetch where an address is looked up.</summary>
-    public void Fetch(NetAddress address)
-    {
-        if (places.TryFind(address, out var place))
-            Prefetch.Element(_byPlace, (int)place);
     }
 
     public void Send(long now, SimulatedNode from, NetAddress to, Reach reach, ReadOnlySpan<byte> bytes)

@@ -1,5 +1,3 @@
-using Crux.Machines;
-
 namespace Crux.Simulator.Time;
 
 /// <summary>Bytes under way, in slots that are used again. A datagram that will arrive twice is one slot with two holders.</summary>
@@ -33,12 +31,6 @@ internal sealed class PayloadPool(PayloadStore store)
         (it.Length, it.Holders, it.TakenBy) = (datagram.Length, 1, -1);
         return slot;
     }
-
-    /// <summary>Has the processor fetch where a datagram lies.</summary>
-    public void FetchSlot(int slot) => store.FetchSlot(slot);
-
-    /// <summary>And then its bytes.</summary>
-    public void FetchBytes(int slot) => Prefetch.Lines(store[slot].Bytes, 2 + (store[slot].Length / Prefetch.LineBytes));
 
     public void Share(int slot) => store[slot].Holders++;
 

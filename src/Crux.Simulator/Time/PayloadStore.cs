@@ -19,8 +19,6 @@ internal sealed class PayloadStore
 
     public ref Slot this[int slot] => ref _pages[slot >> PageBits][slot & ((1 << PageBits) - 1)];
 
-    public void FetchSlot(int slot) => Machines.Prefetch.Element(_pages[slot >> PageBits], slot & ((1 << PageBits) - 1));
-
     /// <summary>Hands out free slots of a size.</summary>
     public void Fetch(int size, Stack<int> into)
     {

@@ -6,8 +6,6 @@ namespace Crux.Simulator.Tests.Engine;
 public sealed class CrewTests
 {
     /// <summary>Ends a test that would hang; none that passes waits for it.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -28,31 +26,5 @@ public sealed class CrewTests
             late += done == round * Pieces ? 0 : 1;
         }
         Assert.Equal(0, late);
-    }
-
-    [Fact]
-    public void Nobody_waits_for_a_helper_at_its_chore_and_it_helps_when_that_is_done()
-    {
-        using SemaphoreSlim began = new(0), mayEnd = new(0), helped = new(0);
-        var (stop, rounds, pieces) = (TestContext.Current.CancellationToken, new int[2], 0);
-        var wantsHelp = false;
-        using var crew = new Crew(
-            2,
-            worker =>
-            {
-                rounds[worker]++;
-                if (worker == 1)
-                    helped.Release();
-                else if (wantsHelp)
-                    helped.Wait(Patience, stop);
-            },
-            () => pieces++ == 0 && began.Release() == 0 && mayEnd.Wait(Patience, stop));
-        Assert.True(began.Wait(Patience, stop));
-        crew.Run();
-        Assert.Equal([1, 0], rounds);
-        mayEnd.Release();
-        wantsHelp = true;
-        crew.Run();
-        Assert.Equal([2, 1], rounds);
     }
 }

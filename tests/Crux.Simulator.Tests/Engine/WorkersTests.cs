@@ -55,15 +55,6 @@ public sealed class WorkersTests
     }
 
     [Fact]
-    public void A_worker_that_comes_and_goes_for_a_chore_changes_nothing()
-    {
-        var (scenario, stop, pieces) = (ScenarioLibrary.Read("cold-1k") with { Nodes = 400 }, TestContext.Current.CancellationToken, 0);
-        var busy = new ScenarioRun(scenario, 6, 2) { Chore = () => ++pieces % 100_000 != 0 }.Run(stop);
-        Assert.Equal(Story(new ScenarioRun(scenario, 6).Run(stop)), Story(busy));
-        Assert.NotEqual(0, pieces);
-    }
-
-    [Fact]
     public void What_is_told_comes_in_the_order_of_time_whoever_ran_it()
     {
         var (one, two) = (Heard(1), Heard(3));

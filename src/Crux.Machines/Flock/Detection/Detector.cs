@@ -92,7 +92,6 @@ internal sealed class Detector
     public void Tick()
     {
         _observers.Refresh();
-        _doubts.Fetch();
         _pulse.Tick();
         _test.Tick();
         _hearing.Tick();

@@ -56,15 +56,6 @@ internal sealed class Doubts
             trial.IsDisputed |= other != doubt && other is { IsTrial: true, IsHeard: true, Subject.HearsPoorly: false };
     }
 
-    /// <summary>Has the processor fetch them all, and their subjects.</summary>
-    public void Fetch()
-    {
-        foreach (var doubt in All)
-            Prefetch.Lines(doubt, 4);
-        foreach (var doubt in All)
-            Prefetch.Lines(doubt.Subject, 3);
-    }
-
     // The complement of where it would stand, if it doesn't.
     private int PlaceOf(NetAddress address) => Count == 0 ? ~0 : CollectionsMarshal.AsSpan(_addresses).BinarySearch(address);
 }

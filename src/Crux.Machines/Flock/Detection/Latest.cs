@@ -8,7 +8,7 @@ internal struct Latest<T>()
 
     private T[] _ring = [];
 
-    // The ring's length, a power of two. Known here, a place can be fetched without waiting for the array.
+    // The ring's length, a power of two.
     private int _room;
 
     /// <summary>The number of the oldest that is held.</summary>
@@ -39,9 +39,6 @@ internal struct Latest<T>()
 
     /// <summary>Lets go of those with a lower number, which is <see cref="Next"/> at most.</summary>
     public void ForgetBefore(long number) => First = Math.Max(First, number);
-
-    /// <summary>Has the processor fetch where the next one goes.</summary>
-    public readonly void FetchNext() => Prefetch.Element(_ring, _room == 0 ? 0 : PlaceOf(Next));
 
     private readonly int PlaceOf(long number) => (int)number & (_room - 1);
 

@@ -34,13 +34,6 @@ internal sealed class Newcomers
         _isSorted = false;
     }
 
-    /// <summary>Has the processor fetch where the next ones will be noted.</summary>
-    public void Fetch()
-    {
-        _came.FetchNext();
-        _times.FetchNext();
-    }
-
     /// <summary>Those that came before are none any more.</summary>
     public void Forget(Instant before)
     {

@@ -59,15 +59,6 @@ internal sealed class Observers
     /// <summary>Time between two beats that reach one observer.</summary>
     public TimeSpan BeatInterval => _state.Options.BeatPeriod * (IsSmall ? Math.Clamp(_state.View.ReachableCount - 1, 1, BeatObservers) / (double)BeatObservers : 1);
 
-    /// <summary>Has the processor fetch where members that come are noted, and whom they are compared with.</summary>
-    public void FetchForArrivals()
-    {
-        _newcomers.Fetch();
-        Prefetch.Lines(_before, 3);
-        Prefetch.Lines(_after, 4);
-        Prefetch.Lines(_state.View.Greeter, 1);
-    }
-
     /// <summary>Works the lists out again if they have changed.</summary>
     public void Refresh()
     {
@@ -82,7 +73,6 @@ internal sealed class Observers
         if (!IsSmall && after.Current == OfMe && _before.Version == _beforeVersion && _afterVersion >= 0)
             return;
         (_beforeVersion, _afterVersion) = (_before.Version, 0);
-        FetchNeighbours(after);
         FindSubjects();
         Pin(false);
         OfMe = Of(_state.Me.Record);
@@ -175,21 +165,6 @@ internal sealed class Observers
         foreach (var address in _unused)
             _known.Remove(address);
         _unused.Clear();
-    }
-
-    // A large flock that forms gives each member other neighbours dozens of times: block, list and acquaintance of all are fetched side by side.
-    private void FetchNeighbours(Watchers after)
-    {
-        Span<NetAddress> all = stackalloc NetAddress[2 * Ring.Count];
-        for (var ring = 0; ring < Ring.Count; ring++)
-            all[ring] = _before.On(ring) ?? default;
-        after.Current.CopyTo(all[Ring.Count..]);
-        foreach (var address in all)
-            _state.View.Blocks.Fetch(BlockId.Of(address));
-        foreach (var address in all)
-            _state.View.FindBlock(BlockId.Of(address))?.Met.Fetch(BlockId.SlotOf(address));
-        foreach (var address in all)
-            Prefetch.Lines(_state.View.FindMet(address), 5);
     }
 
     private void FindSubjects()

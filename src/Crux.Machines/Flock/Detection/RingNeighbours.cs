@@ -71,8 +71,6 @@ internal sealed class RingNeighbours(ulong salt, NetAddress self, bool before)
     {
         for (var rings = _vacant; rings != 0; rings &= rings - 1)
             _distances[BitOperations.TrailingZeroCount(rings)] = ulong.MaxValue;
-        foreach (var block in view.Blocks)
-            Prefetch.Bytes(block, ViewBlock.RecordBytes);
         Span<ulong> room = stackalloc ulong[BlockId.Slots];
         foreach (var block in view.Blocks)
         {
@@ -99,7 +97,7 @@ internal sealed class RingNeighbours(ulong salt, NetAddress self, bool before)
 
     private ulong DistanceOf(ulong other, int ring) => Ring.PlaceOf(WayTo(other), ring);
 
-    // Hardly anybody is as near as a neighbour. Written out, for it is asked of every member; with vectors a Xeon lowers its clock (ADR 0044).
+    // Hardly anybody is as near as a neighbour. Written out, for it is asked of every member; with vectors a Xeon lowers its clock.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool IsNear(ulong other)
     {

@@ -32,8 +32,6 @@ internal sealed class Rumors(FlockState state, Mail mail)
 
     public const int MaxDatagramsPerRound = 8;
 
-    private const int NewsLines = 4;
-
     // Put in the order of their blocks for each round.
     private readonly List<BlockNews> _news = [];
     private int _count;
@@ -105,10 +103,6 @@ internal sealed class Rumors(FlockState state, Mail mail)
         if (state.Now < Due)
             return;
         _lastRound = state.Now;
-        foreach (var news in _news)
-            Prefetch.Lines(news, NewsLines);
-        foreach (var news in _news)
-            Prefetch.Bytes(news.Block, ViewBlock.RecordBytes);
         FileArrivals();
         ChooseTargets();
         _news.Sort(static (one, other) => one.Block!.Id.CompareTo(other.Block!.Id));
@@ -141,14 +135,8 @@ internal sealed class Rumors(FlockState state, Mail mail)
 
     private void FileArrivals()
     {
-        foreach (var (block, _, _) in _arrivals)
-            Prefetch.Bytes(block, ViewBlock.RecordBytes);
         foreach (var (block, slot, hops) in _arrivals)
-        {
-            var slots = SlotSet.Of(slot);
-            block.FetchToWrite(slots);
-            File(block, slots, hops, early: 0);
-        }
+            File(block, SlotSet.Of(slot), hops, early: 0);
         _arrivals.Clear();
     }
 
@@ -229,7 +217,7 @@ internal sealed class Rumors(FlockState state, Mail mail)
         while (Fanout - _targets.Count is var lacking and > 0)
         {
             foreach (ref var rank in ranks[..lacking])
-                state.View.Blocks.FetchAt(rank = state.Random.Next(state.View.ReachableCount));
+                rank = state.Random.Next(state.View.ReachableCount);
             foreach (var rank in ranks[..lacking])
             {
                 if (state.View.Blocks.At(rank) is var record && !state.IsMe(record) && !_targets.Contains(record))

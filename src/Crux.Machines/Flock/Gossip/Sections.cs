@@ -22,11 +22,10 @@ internal readonly ref struct Sections
     /// <summary>Reads the rest of a message; false unless that is nothing but whole sections.</summary>
     /// <param name="message">Read up to its first section.</param>
     /// <param name="room">Holds them until it is used again.</param>
-    /// <param name="blocks">The blocks that they are about are fetched meanwhile.</param>
     /// <param name="sections">What was read.</param>
     /// <remarks>Compiled by itself, as <see cref="Census.Learn(in Sections, NetAddress, bool)"/> is.</remarks>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public static bool TryRead(WireReader message, List<RecordSection> room, BlockIndex? blocks, out Sections sections)
+    public static bool TryRead(WireReader message, List<RecordSection> room, out Sections sections)
     {
         var bytes = message.Take(message.Left);
         var (cursor, count) = (default(BlockCursor), 0);
@@ -36,7 +35,6 @@ internal readonly ref struct Sections
             if (count == room.Count)
                 room.Add(default);
             var block = cursor.Read(ref reader);
-            blocks?.FetchRecords(block);
             ref var section = ref CollectionsMarshal.AsSpan(room)[count];
             if (!section.TryReadOne(block, ref reader))
                 section.Read(block, ref reader);

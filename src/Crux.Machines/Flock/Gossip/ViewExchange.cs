@@ -40,7 +40,6 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
     {
         var message = Begin(MessageKind.Sync);
         part.Write(ref message);
-        Fetch(part);
         var cursor = default(BlockCursor);
         for (var place = 0; place < state.View.Blocks.Count; place++)
         {
@@ -62,7 +61,6 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
         var message = Begin(MessageKind.Maps);
         message.Byte(1);
         part.Write(ref message);
-        Fetch(part);
         var cursor = default(BlockCursor);
         for (var place = 0; place < state.View.Blocks.Count; place++)
         {
@@ -110,7 +108,6 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
         var part = ViewPart.Read(ref reader);
         var cursor = default(BlockCursor);
         ToCompare.Clear();
-        Fetch(part);
         var (mine, at) = (state.View.Blocks, 0);
         while (!reader.AtEnd && !reader.Failed)
         {
@@ -144,8 +141,6 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
         ToCompare.Clear();
         var isWhole = reader.Byte() == 1;
         var part = isWhole ? ViewPart.Read(ref reader) : default;
-        if (isWhole)
-            Fetch(part);
         var cursor = default(BlockCursor);
         var (mine, at) = (state.View.Blocks, 0);
         while (!reader.AtEnd && !reader.Failed)
@@ -227,9 +222,8 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
         while (!reader.AtEnd && !reader.Failed)
         {
             var (id, slots) = (cursor.Read(ref reader), BlockMap.ReadSlots(ref reader));
-            if (reader.Failed || state.View.FindBlock(id) is not { } block)
+            if (reader.Failed || state.View.FindBlock(id) is null)
                 continue;
-            Prefetch.Bytes(block, ViewBlock.RecordBytes);
             ToSend.Add((id, slots));
         }
         if (reader.Failed)
@@ -252,12 +246,6 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
                 (total, before) = (total + BlockCursor.SizeOf(before, id) + size, id);
         }
         return ViewPart.BitsFor(total, FrameHeader.MaxPayloadBytes * 3 / 4);
-    }
-
-    private void Fetch(ViewPart part)
-    {
-        for (var place = 0; place < state.View.Blocks.Count; place++)
-            Prefetch.Bytes(LiveIn(part, place), ViewBlock.RecordBytes);
     }
 
     // The block at a place of the view, if it belongs to the part and somebody lives there.
@@ -311,8 +299,6 @@ internal sealed class ViewExchange(FlockState state, Mail mail)
 
     private void SendRecords(MemberRecord peer)
     {
-        foreach (ref readonly var lacking in CollectionsMarshal.AsSpan(ToSend))
-            state.View.FindBlock(lacking.Block)?.FetchToWrite(lacking.Slots);
         for (int next = 0, sent = 0; next < ToSend.Count && sent < MaxAnswers && _answers.TryTake(state.Now); sent++)
         {
             var message = mail.Write(MessageKind.Gossip);

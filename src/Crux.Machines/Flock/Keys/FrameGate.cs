@@ -55,11 +55,6 @@ internal sealed class FrameGate : IDisposable
     /// <summary>The keys that come from the flock's secret.</summary>
     public JoinTier Joining { get; }
 
-    public SaltIndex Senders => _senders.Index;
-
-    /// <summary>For the <see cref="Footprint"/>.</summary>
-    public DerivationRations Rations => _rations;
-
     public int SenderCount => _senders.Count;
 
     /// <summary>Boots whose window is forgotten, and of which it is known up to where they used the join key.</summary>
@@ -146,9 +141,6 @@ internal sealed class FrameGate : IDisposable
             return false;
         return TryOpenWith(now, from, datagram, header, known, joinFloor, generation, epoch, room, out payload, out reason);
     }
-
-    /// <summary>Has the processor fetch what the next frame is sealed with.</summary>
-    public void FetchOwn() => _own.FetchCipher();
 
     /// <summary>Whether a boot has spoken with a key of the flock's own.</summary>
     public bool HasKeys(ulong salt) => _senders.Peek(salt) is { HasKeys: true };

@@ -21,8 +21,6 @@ internal sealed class SaltIndex(ulong secret)
 
     public Sender? Find(ulong salt) => _places[PlaceOf(salt)].Sender;
 
-    public void FetchPlace(ulong salt) => Prefetch.Element(_places, HomeOf(salt));
-
     /// <summary>Adds one whose salt is not here.</summary>
     public void Add(Sender sender)
     {

@@ -61,9 +61,6 @@ internal sealed class Sender(ulong salt) : IDisposable
             Window.Mark(header.Counter);
     }
 
-    /// <summary>Has the processor fetch the cipher that was used last.</summary>
-    public void FetchCipher() => Prefetch.Lines(_newest.Cipher, 3);
-
     public IFrameCipher? Find(ushort generation, long epoch)
     {
         var key = KeyOf(generation, epoch);

@@ -18,8 +18,6 @@ internal sealed class SenderTable(int capacity, Func<NetAddress, ulong, bool> is
     private Instant _noneBefore = Instant.Never;
     private ulong _turns;
 
-    public SaltIndex Index => _bySalt;
-
     public int Count => _bySalt.Count;
 
     /// <summary>Those that are forgotten but for one number.</summary>

@@ -9,8 +9,6 @@ namespace Crux.Machines.Flock.Membership;
 /// </summary>
 internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
 {
-    private const int MaxFetched = 128;
-
     /// <summary>Blanks made at once; a view that has few blocks makes fewer.</summary>
     private const int MaxBlanks = 28;
 
@@ -114,31 +112,6 @@ internal sealed class BlockIndex : IReadOnlyList<ViewBlock>
         var block = BlockAt(ref rank);
         return block[block.Reachable.At(rank)];
     }
-
-    /// <summary>Has the processor fetch the block of that member.</summary>
-    public void FetchAt(int rank) => Prefetch.Bytes(BlockAt(ref rank), ViewBlock.RecordBytes);
-
-    /// <summary>Has the processor fetch where a block is looked up.</summary>
-    public void FetchPlace(BlockId id)
-    {
-        if (TryPlace(id, out var place))
-            Prefetch.Element(_blocks, place);
-    }
-
-    /// <summary>Has it fetch where all are looked up, unless they are too many to be needed at once.</summary>
-    public void FetchPlaces()
-    {
-        if (Count > MaxFetched)
-            return;
-        Prefetch.Elements(_blocks, Count);
-        Prefetch.Elements(_counts, Count);
-    }
-
-    /// <summary>Has it fetch a block, if that is held.</summary>
-    public void Fetch(in BlockId id) => Prefetch.Bytes(Find(id), ViewBlock.SizeBytes);
-
-    /// <summary>The same without acquaintances and blobs.</summary>
-    public void FetchRecords(in BlockId id) => Prefetch.Bytes(Find(id), ViewBlock.RecordBytes);
 
     // What is left of the rank counts within the block.
     private ViewBlock BlockAt(ref int rank)

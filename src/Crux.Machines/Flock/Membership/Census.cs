@@ -103,8 +103,6 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
         arrivals.Clear();
         var blocks = state.View.Blocks;
         foreach (ref readonly var section in sections.All)
-            blocks.Find(section.Block)?.FetchToLearn(section.Slots);
-        foreach (ref readonly var section in sections.All)
         {
             // While a flock forms, hundreds of thousands of records come to each node, and nearly all are held already, or new and well.
             var hops = isSpread ? section.Hops : 0;
@@ -131,11 +129,7 @@ internal sealed class Census(FlockState state, Mail mail, Rumors rumors, AlarmBo
             return false;
         // Up to a size news is told more often, and the first of them may come before it is reached.
         var early = Math.Clamp(Rumors.MediumFlock - view.LiveCount, 0, count);
-        if (block is null)
-        {
-            block = view.BlockFor(section.Block);
-            block.FetchToLearn(slots);
-        }
+        block ??= view.BlockFor(section.Block);
         view.Enter(block, slots, salts);
         arrivals.Add(section.Block, slots);
         if (hops > 0)

@@ -1,13 +1,8 @@
-using System.Numerics;
-using System.Runtime.CompilerServices;
-
 namespace Crux.Machines.Flock.Membership;
 
 /// <summary>The <see cref="KnownBoots"/> of one block, by slot. The default one knows none.</summary>
 internal readonly struct KnownBlock
 {
-    private const int WordsInLine = Prefetch.LineBytes / sizeof(ulong);
-
     // The salts, then the hashes.
     private readonly ulong[]? _words;
 
@@ -33,20 +28,5 @@ internal readonly struct KnownBlock
             return;
         _words[BlockId.Slots + slot] = MemberRecord.HashOf(BlockId.Of(address).Key, slot, Life.First(salt));
         _words[slot] = salt;
-    }
-
-    /// <summary>Has the processor fetch the salts at these slots.</summary>
-    public void FetchSalts(in SlotSet slots) => Fetch(slots, 0);
-
-    /// <summary>The same for their hashes.</summary>
-    public void FetchHashes(in SlotSet slots) => Fetch(slots, BlockId.Slots);
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private void Fetch(in SlotSet slots, int first)
-    {
-        if (_words is not { } words)
-            return;
-        for (var octets = slots.Octets; octets != 0; octets &= octets - 1)
-            Prefetch.Place(words, first + (WordsInLine * BitOperations.TrailingZeroCount(octets)) + (WordsInLine / 2));
     }
 }

@@ -15,12 +15,6 @@ internal struct SlotMap<T>
 
     public readonly T? this[int slot] => _slots.Has(slot) ? _entries![_slots.Rank(slot)].Value : null;
 
-    public readonly void Fetch(int slot)
-    {
-        if (_slots.Has(slot))
-            Prefetch.Element(_entries!, _slots.Rank(slot));
-    }
-
     public void Set(int slot, T value)
     {
         var (place, count) = (_slots.Rank(slot), _slots.Count);

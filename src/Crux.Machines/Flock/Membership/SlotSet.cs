@@ -21,9 +21,6 @@ internal struct SlotSet
     public readonly int Count =>
         BitOperations.PopCount(this[0]) + BitOperations.PopCount(this[1]) + BitOperations.PopCount(this[2]) + BitOperations.PopCount(this[3]);
 
-    /// <summary>A bit for each eight slots, set where it has one of them.</summary>
-    public readonly uint Octets => (~Vector256.Equals(Bits.AsByte(), Vector256<byte>.Zero)).ExtractMostSignificantBits();
-
     /// <summary>The set of one slot.</summary>
     public static SlotSet Of(int slot) => Of(Vector256.Equals(Vector256<ulong>.Indices, Vector256.Create((ulong)(slot >> 6))) & Vector256.Create(1UL << (slot & 63)));
 

@@ -10,16 +10,9 @@ namespace Crux.Machines.Flock.Membership;
 /// </summary>
 internal sealed class ViewBlock
 {
-    /// <summary>So far into it lies all that its records are read and written by.</summary>
-    public const int RecordBytes = 104;
-
-    /// <summary>All of it.</summary>
-    public const int SizeBytes = 184;
-
     // Null while all that are held are known boots, reachable and in their first life.
     private SlotStates? _states;
 
-    // In the order in which they lie in memory.
     private KnownBlock _known;
     private SlotSet _held;
     private BlockId _id;
@@ -163,16 +156,6 @@ internal sealed class ViewBlock
         _held.Remove(slot);
         _states?.Remove(slot);
         _blobs.Remove(slot);
-    }
-
-    /// <summary>Has the processor fetch what the records of these slots are written with.</summary>
-    public void FetchToWrite(in SlotSet slots) => _known.FetchSalts(slots);
-
-    /// <summary>The same for what they are compared with, and entered by.</summary>
-    public void FetchToLearn(in SlotSet slots)
-    {
-        _known.FetchSalts(slots);
-        _known.FetchHashes(slots.Without(_held));
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -206,7 +206,7 @@ internal sealed class Introductions(FlockState state, Mail mail, Census census, 
             return false;
         _claims.Clear();
         GossipCodec.ReadClaims(ref reader, _claims);
-        if (!Sections.TryRead(reader, state.Outbox.Scratch.Sections, null, out var sections))
+        if (!Sections.TryRead(reader, state.Outbox.Scratch.Sections, out var sections))
             return false;
         // A newcomer passes on nothing of what it learns here: to everyone else it is old.
         census.Learn(sections, from, isSpread: false);

@@ -64,13 +64,6 @@ public sealed class ScenarioRun
     /// <summary>Hears the virtual time and how many of how many nodes have the full view, some times a second of virtual time.</summary>
     public Action<ConvergencePoint>? Progress { get; set; }
 
-    /// <inheritdoc cref="FlockSimulation.Chore"/>
-    public Func<bool>? Chore
-    {
-        get => _world.Chore;
-        init => _world.Chore = value;
-    }
-
     internal FlockSimulation World => _world;
 
     // Of no nodes everything is true.

@@ -115,14 +115,14 @@ public sealed class RoundTrips
             var cursor = default(BlockCursor);
             RecordSection.Write(ref writer, ref cursor, block, ref left, hops: 3);
             read.AddRange(RecordsIn(new WireReader(writer.Written)));
-            Assert.False(Sections.TryRead(new WireReader(writer.Written[..^1]), [], null, out _));
+            Assert.False(Sections.TryRead(new WireReader(writer.Written[..^1]), [], out _));
         }
         Assert.Equal(Enumerable.Range(0, BlockId.Slots).Where(slot => block.Held.Has(slot)).Select(slot => (block[slot], 3)), read.OrderBy(entry => BlockId.SlotOf(entry.Record.Address)));
     }
 
     private static List<(MemberRecord Record, int Hops)> RecordsIn(WireReader reader)
     {
-        Assert.True(Sections.TryRead(reader, [], null, out var sections));
+        Assert.True(Sections.TryRead(reader, [], out var sections));
         var all = new List<(MemberRecord Record, int Hops)>();
         foreach (var section in sections.All)
         {

@@ -60,7 +60,7 @@ public sealed class ArrivalsTests
                 singly.Learn(block[slot], default, hops);
             RecordSection.Write(ref message, ref cursor, block, ref slots, hops);
         }
-        Assert.True(Sections.TryRead(new WireReader(message.Written), [], null, out var sections));
+        Assert.True(Sections.TryRead(new WireReader(message.Written), [], out var sections));
         together.Learn(sections, default, isSpread: true);
     }
 
