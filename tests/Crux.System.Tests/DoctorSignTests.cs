@@ -5,6 +5,7 @@ using static Crux.System.Tests.Consultation;
 namespace Crux.System.Tests;
 
 /// <summary>More of what keeps a node away, on real machines: where it stands, who it says it is, and the firewall on this side.</summary>
+[Trait("Length", "Long")]
 public sealed class DoctorSignTests
 {
     [Fact]

@@ -48,6 +48,7 @@ public sealed class DoctorTests
     }
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task A_sealed_flock_stays_sealed_over_a_restart_and_is_told_apart_from_another()
     {
         var stopping = TestContext.Current.CancellationToken;

@@ -54,6 +54,7 @@ public sealed class HealthTests
     }
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task A_flock_that_was_switched_off_knows_what_was_before_and_that_nobody_kept_the_record_meanwhile()
     {
         var stopping = TestContext.Current.CancellationToken;

@@ -2,13 +2,13 @@ namespace Crux.Machines.Tests.Flock;
 
 public sealed class ChaosStories
 {
-    /// <summary>Seeds told on every run; CRUX_CHAOS_SEEDS asks for more.</summary>
+    /// <summary>Seeds of a long run; CRUX_CHAOS_SEEDS asks for more.</summary>
     private const int Seeds = 12;
 
     [Fact]
     public void Whatever_happened_a_flock_left_in_peace_is_at_one_again()
     {
-        var seeds = int.TryParse(Environment.GetEnvironmentVariable("CRUX_CHAOS_SEEDS"), out var asked) ? asked : Seeds;
+        var seeds = int.TryParse(Environment.GetEnvironmentVariable("CRUX_CHAOS_SEEDS"), out var asked) ? asked : (int)Sweep.Seeds(Seeds);
         for (var seed = 1UL; seed <= (ulong)seeds; seed++)
             Tell(seed);
     }

@@ -18,6 +18,7 @@ public sealed class IdleTests
     private const double MostOfACore = 0.6;
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task Fifty_nodes_at_rest_cost_little()
     {
         await using var flock = TestFlock.OnLoopback(9, 50);

@@ -23,6 +23,7 @@ public sealed class SilentNeighbourhoodTests
     }
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task Ten_hosts_in_a_silent_16_find_each_other_and_lose_nobody()
     {
         const int Count = 10;

@@ -12,7 +12,7 @@ public sealed class CrashTests
     [Fact]
     public void A_crashed_node_is_gone_from_every_view_in_bound()
     {
-        for (var seed = 1UL; seed <= 20; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(20); seed++)
         {
             using var story = Started(seed, 16, 0.01);
             var victim = (story.Leader + 5) % 16;
@@ -25,7 +25,7 @@ public sealed class CrashTests
     [Fact]
     public void A_crashed_leader_is_followed_by_one_successor()
     {
-        for (var seed = 1UL; seed <= 20; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(20); seed++)
         {
             using var story = Started(seed, 5, 0.01);
             var leader = story.Leader;
@@ -49,7 +49,7 @@ public sealed class CrashTests
     [Fact]
     public void Two_left_of_three_agree()
     {
-        for (var seed = 1UL; seed <= 20; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(20); seed++)
         {
             using var story = Started(seed, 3, 0);
             story.Crash(story.Leader).UntilRest("a leader replaced", Bound).Crash(story.Leader).UntilRest("the last one leads itself", Bound);
@@ -59,7 +59,7 @@ public sealed class CrashTests
     [Fact]
     public void A_node_that_leaves_in_order_is_gone_at_once()
     {
-        for (var seed = 1UL; seed <= 20; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(20); seed++)
         {
             using var story = Started(seed, 16, 0.01);
             story.Leave(story.Leader).Until("its goodbye heard", () => Enumerable.Range(0, 16).Select(story.World.ViewOf).FirstOrDefault(view => view?.Members.Length == 16) is null ? null : "somebody still lists it", TimeSpan.FromSeconds(1))
@@ -70,7 +70,7 @@ public sealed class CrashTests
     [Fact]
     public void A_node_that_comes_back_at_once_is_taken_in_again_in_a_new_life()
     {
-        for (var seed = 1UL; seed <= 20; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(20); seed++)
         {
             using var story = Started(seed, 16, 0.01);
             var victim = (int)(seed % 16);
@@ -83,7 +83,7 @@ public sealed class CrashTests
     [Fact]
     public void A_node_that_comes_back_after_its_eviction_is_taken_in_again()
     {
-        for (var seed = 1UL; seed <= 20; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(20); seed++)
         {
             using var story = Started(seed, 5, 0.01);
             var victim = (int)(seed % 5);
@@ -96,7 +96,7 @@ public sealed class CrashTests
     [InlineData(16)]
     public void A_power_cycle_of_all_comes_back_by_itself(int nodes)
     {
-        for (var seed = 1UL; seed <= 20; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(20); seed++)
         {
             using var story = Started(seed, nodes, 0.01);
             story.CrashAll().Run(TimeSpan.FromSeconds(seed % 3)).PowerOn(over: TimeSpan.FromSeconds(1)).UntilRest("the flock again", Patience).StaysAtRest(TimeSpan.FromSeconds(20));
@@ -115,7 +115,7 @@ public sealed class CrashTests
     [Fact]
     public void One_of_two_is_gone_within_four_seconds()
     {
-        for (var seed = 1UL; seed <= 10; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(10); seed++)
         {
             using var story = Started(seed, 2, 0);
             story.Run(TimeSpan.FromSeconds(seed * 0.037)).Crash(1).Until("a crash known", () => Holders(story, 2, 1), TimeSpan.FromSeconds(4));

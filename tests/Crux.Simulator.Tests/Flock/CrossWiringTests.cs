@@ -14,7 +14,7 @@ public sealed class CrossWiringTests
     private const ulong Grown = 8;
 
     /// <summary>CRUX_CROSS_WIRINGS asks for more, from CRUX_CROSS_WIRINGS_FROM on: those beyond <see cref="Grown"/> begin as flocks that grew long ago.</summary>
-    private static readonly ulong Seeds = Asked("CRUX_CROSS_WIRINGS", 24);
+    private static readonly ulong Seeds = Asked("CRUX_CROSS_WIRINGS", Sweep.Seeds(24));
 
     private static readonly ulong First = Asked("CRUX_CROSS_WIRINGS_FROM", 1);
 

@@ -12,7 +12,7 @@ public sealed class PartitionTests
     [InlineData(16, 3)]
     public void Small_flocks_split_and_heal_into_one(int nodes, int first)
     {
-        for (var seed = 1UL; seed <= 10; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(10); seed++)
         {
             using var story = Started(seed, nodes);
             story.Partition(first).UntilRest("two views", Patience).Run(TimeSpan.FromSeconds(10))
@@ -35,7 +35,7 @@ public sealed class PartitionTests
     [Fact]
     public void A_short_cut_costs_nobody_its_place()
     {
-        for (var seed = 1UL; seed <= 20; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(20); seed++)
         {
             using var story = Started(seed, 16);
             var incarnations = Incarnations(story);
@@ -47,7 +47,7 @@ public sealed class PartitionTests
     [Fact]
     public void One_direction_cut_between_two_nodes_evicts_neither()
     {
-        for (var seed = 1UL; seed <= 20; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(20); seed++)
         {
             using var story = Started(seed, 16);
             story.CutOneWay(0, 1).Run(TimeSpan.FromSeconds(30));
@@ -62,7 +62,7 @@ public sealed class PartitionTests
     [InlineData(16)]
     public void A_leader_that_stood_still_for_twenty_seconds_comes_back_into_one_view(int nodes)
     {
-        for (var seed = 1UL; seed <= 20; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(20); seed++)
         {
             using var story = Started(seed, nodes);
             var leader = story.Leader;
@@ -75,7 +75,7 @@ public sealed class PartitionTests
     [Fact]
     public void A_pause_of_a_second_goes_unpunished()
     {
-        for (var seed = 1UL; seed <= 20; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(20); seed++)
         {
             using var story = Started(seed, 16);
             var incarnations = Incarnations(story);

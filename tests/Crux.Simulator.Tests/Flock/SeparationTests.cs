@@ -9,7 +9,7 @@ public sealed class SeparationTests
     [InlineData("beta", "lab", 1)]
     public void Two_flocks_in_one_address_space_never_mix(string flock, string bloc, ulong secret)
     {
-        for (var seed = 1UL; seed <= 10; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(10); seed++)
         {
             using var story = Scenario.Of(seed, 8, new() { Loss = 0.02 });
             story.Add(8, Scenario.Credentials(flock, bloc, secret)).PowerOn(over: TimeSpan.FromSeconds(1))

@@ -34,6 +34,7 @@ public sealed class SicknessTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("Length", "Long")]
     public void Ten_that_lose_80_percent_go_within_fifteen_seconds_stay_out_and_evict_nobody(ulong seed)
     {
         const int sick = 10;

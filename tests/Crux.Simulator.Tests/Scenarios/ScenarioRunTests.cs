@@ -66,7 +66,11 @@ public sealed class ScenarioRunTests
         AssertHeld(new ScenarioRun(ScenarioLibrary.Read("mishaps"), seed).Run(TestContext.Current.CancellationToken));
 
     /// <summary>One answered its eviction by a new life: its beats had ceased before they were few (579), some more had just come (33), or it asked those who were still to evict it (38).</summary>
-    [Theory, InlineData(30, 1, 579), InlineData(1_000, 10, 33), InlineData(1_000, 10, 38)]
+    [Theory, InlineData(33), InlineData(38)]
+    [Trait("Length", "Long")]
+    public void Ten_of_a_thousand_whose_trial_shows_them_deaf_stay_out(ulong seed) => A_node_whose_trial_shows_it_deaf_stays_out(1_000, 10, seed);
+
+    [Theory, InlineData(30, 1, 579)]
     public void A_node_whose_trial_shows_it_deaf_stays_out(int nodes, int deaf, ulong seed)
     {
         var text = $$"""
@@ -98,6 +102,7 @@ public sealed class ScenarioRunTests
 
     /// <summary>Found by these seeds: a survey never ended, and one of the two showed all three hundred as alive.</summary>
     [Theory, InlineData(2), InlineData(3)]
+    [Trait("Length", "Long")]
     public void Two_that_are_cut_off_together_find_that_out(ulong seed) =>
         AssertHeld(new ScenarioRun(ScenarioLibrary.Read("small-island"), seed).Run(TestContext.Current.CancellationToken));
 
@@ -111,6 +116,7 @@ public sealed class ScenarioRunTests
 
     /// <summary>In so many blocks of one member each views are compared at once and more often; otherwise this takes over two seconds.</summary>
     [Fact]
+    [Trait("Length", "Long")]
     public void Hundreds_of_scattered_members_see_each_other_soon()
     {
         var result = new ScenarioRun(ScenarioLibrary.Read("cold-1k-scattered") with { Nodes = 600 }, 1).Run(TestContext.Current.CancellationToken);
@@ -125,6 +131,7 @@ public sealed class ScenarioRunTests
     [Theory]
     [InlineData(1)]
     [InlineData(5)]
+    [Trait("Length", "Long")]
     public void A_crash_is_soon_known_to_those_who_lack_the_keys_that_prove_it(ulong seed)
     {
         var scenario = ScenarioLibrary.Read("crash-10k-loss30") with { Nodes = 1_200 };
@@ -148,6 +155,7 @@ public sealed class ScenarioRunTests
     /// seconds nothing else. It took 6.5 s.
     /// </summary>
     [Fact]
+    [Trait("Length", "Long")]
     public void Those_who_were_evicted_beyond_a_split_come_back_at_once()
     {
         var scenario = ScenarioReader.Read("split", """

@@ -4,8 +4,8 @@ using Crux.Bench;
 namespace Crux.System.Tests.Lab;
 
 /// <summary>
-/// A figure that the project promises. The benches judge the promise; a test breaks at three times that, where something has gone wrong and not
-/// just slowly, and at six times where somebody else was using more than half of the machine when it began. Its output has what was measured.
+/// Compares a measured time with a target and writes both to the test's output. The benches judge the target. A test fails at three times
+/// the target, and only in <c>./test --long</c> on a machine that was idle when the test began: a busy machine can make anything slow.
 /// </summary>
 internal sealed class Figure
 {
@@ -13,28 +13,30 @@ internal sealed class Figure
     private const double Broken = 3;
     private static readonly TimeSpan SamplePeriod = TimeSpan.FromMilliseconds(300);
 
-    private readonly double _busy;
+    private readonly bool _isJudged;
 
-    private Figure(double busy) => _busy = busy;
+    private Figure(bool isJudged) => _isJudged = isJudged;
 
-    /// <summary>Looks at how busy the machine is; call it before the test starts anything.</summary>
+    /// <summary>Checks how busy the machine is; call it before the test starts anything.</summary>
     public static async Task<Figure> BeginAsync(CancellationToken cancellationToken)
     {
+        if (Environment.GetEnvironmentVariable("CRUX_TEST_LONG") != "1")
+            return new Figure(isJudged: false);
         using var timer = new PeriodicTimer(SamplePeriod);
         var before = ProcessorTimes.Now;
         await timer.WaitForNextTickAsync(cancellationToken);
-        return new Figure(ProcessorTimes.Now.BusySince(before));
+        return new Figure(ProcessorTimes.Now.BusySince(before) <= IdleEnough);
     }
 
-    /// <summary>Asserts that <paramref name="measured"/> is within <paramref name="promised"/>.</summary>
+    /// <summary>Records <paramref name="measured"/>, and asserts on it if this run judges times.</summary>
     /// <param name="what">What was measured.</param>
     /// <param name="measured">How long it took.</param>
-    /// <param name="promised">How long it may take.</param>
+    /// <param name="promised">The target.</param>
     public void Holds(string what, TimeSpan measured, TimeSpan promised)
     {
-        var allowed = promised * Broken * (_busy > IdleEnough ? 2 : 1);
-        Note(string.Create(CultureInfo.InvariantCulture, $"{what}: {measured.TotalSeconds:0.00} s of {promised.TotalSeconds:0.##} s (machine {_busy:P0} busy before)"));
-        Assert.True(measured <= allowed, $"{what} took {measured.TotalSeconds:0.00} s; at most {allowed.TotalSeconds:0.##} s.");
+        var allowed = promised * Broken;
+        Note(string.Create(CultureInfo.InvariantCulture, $"{what}: {measured.TotalSeconds:0.00} s of {promised.TotalSeconds:0.##} s{(_isJudged ? "" : " (not judged)")}"));
+        Assert.True(!_isJudged || measured <= allowed, $"{what} took {measured.TotalSeconds:0.00} s; at most {allowed.TotalSeconds:0.##} s.");
     }
 
     /// <summary>Puts a line into the test's output.</summary>

@@ -16,7 +16,7 @@ public sealed class MissedOrderStories
     [InlineData(40)]
     public void Who_was_cut_off_has_what_was_ordered_meanwhile_soon_after_it_is_back(int minutes)
     {
-        for (var seed = 1UL; seed <= Seeds; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(Seeds); seed++)
         {
             var flock = AtRest(seed, 3);
             var apart = flock.Nodes[^1].Address;
@@ -29,7 +29,7 @@ public sealed class MissedOrderStories
     [Fact]
     public void So_has_one_that_was_evicted_for_hearing_badly()
     {
-        for (var seed = 1UL; seed <= Seeds; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(Seeds); seed++)
         {
             var (flock, chance) = (AtRest(seed, 20), new Random(1));
             var sick = flock.Nodes[^1].Address;
@@ -41,7 +41,7 @@ public sealed class MissedOrderStories
     [Fact]
     public void Of_more_orders_at_once_than_are_pushed_none_waits_for_long()
     {
-        for (var seed = 1UL; seed <= Seeds; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(Seeds); seed++)
         {
             var flock = AtRest(seed, 5);
             var orders = Enumerable.Range(0, 2 * OrderExchange.MaxUnderWay).Select(_ => Give(flock)).ToList();

@@ -14,7 +14,7 @@ public sealed class OrderStories
     [Fact]
     public void An_order_is_done_once_on_every_member()
     {
-        for (var seed = 1UL; seed <= 10; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(10); seed++)
         {
             var flock = new TestFlock(seed) { Loss = 0.1 };
             var done = Serve(flock, flock.Start(Enumerable.Range(1, 24)));

@@ -10,7 +10,7 @@ public sealed class SealStories
     [Fact]
     public void A_flock_is_sealed_once_on_every_member_and_the_leader_knows_who_has_it_on_disk()
     {
-        for (var seed = 1UL; seed <= 10; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(10); seed++)
         {
             var flock = Started(seed, 24);
             Assert.Null(flock.Seal(flock.Nodes[5], 24));
@@ -80,7 +80,7 @@ public sealed class SealStories
     [Fact]
     public void A_newcomer_takes_the_birth_record_first_and_then_joins()
     {
-        for (var seed = 1UL; seed <= 10; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(10); seed++)
         {
             var flock = Sealed(seed, 5, firstHost: 1);
             var late = flock.Start(Enumerable.Range(40, 4));
@@ -92,7 +92,7 @@ public sealed class SealStories
     [Fact]
     public void Two_sealed_flocks_that_meet_name_each_other_and_take_nothing_over()
     {
-        for (var seed = 1UL; seed <= 10; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(10); seed++)
         {
             var flock = TwoSealed(seed, 8);
             var met = flock.Now;
@@ -176,7 +176,7 @@ public sealed class SealStories
     [Fact]
     public void A_flock_that_is_released_into_another_is_not_sealed_by_the_order_that_sealed_it()
     {
-        for (var seed = 1UL; seed <= 10; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(10); seed++)
         {
             var flock = Started(seed, 4);
             var order = flock.Order(flock.Nodes[0], OrderKind.Seal, new SealTerms(4, false).ToPayload());

@@ -6,7 +6,7 @@ namespace Crux.Machines.Tests.Flock.Keys;
 /// <summary>Nodes come and go while the operator turns keys, replaces the secret, and says whom to trust.</summary>
 public sealed class KeyChaosStories
 {
-    /// <summary>Seeds told on every run; CRUX_CHAOS_SEEDS asks for more.</summary>
+    /// <summary>Seeds of a long run; CRUX_CHAOS_SEEDS asks for more.</summary>
     private const int Seeds = 6;
 
     /// <summary>How long a flock that is left in peace may take: members that fell silent in a split are kept for a minute.</summary>
@@ -18,7 +18,7 @@ public sealed class KeyChaosStories
     [InlineData(true)]
     public void Whatever_the_operator_said_meanwhile_a_flock_left_in_peace_has_one_view_one_key_and_one_book_of_orders(bool namesMembers)
     {
-        var seeds = int.TryParse(Environment.GetEnvironmentVariable("CRUX_CHAOS_SEEDS"), out var asked) ? asked : Seeds;
+        var seeds = int.TryParse(Environment.GetEnvironmentVariable("CRUX_CHAOS_SEEDS"), out var asked) ? asked : (int)Sweep.Seeds(Seeds);
         for (var seed = 1UL; seed <= (ulong)seeds; seed++)
             new Story(seed, namesMembers).Tell();
     }

@@ -307,7 +307,7 @@ public sealed class KeyStories
     [Fact]
     public void Who_stood_still_while_keys_were_replaced_and_those_who_had_the_new_ones_started_anew_understand_each_other()
     {
-        for (var seed = 1UL; seed <= 12; seed++)
+        for (var seed = 1UL; seed <= Sweep.Seeds(12); seed++)
         {
             var flock = SealedFlock.Of(3, seed);
             var leader = SealedFlock.LeaderOf(flock);

@@ -7,7 +7,7 @@ namespace Crux.Machines.Tests.Flock.Keys;
 /// <summary>The operator revokes, or replaces the secret, at a node that is cut off; the others hear of it after they have made keys for a later order.</summary>
 public sealed class LateOrderStories
 {
-    /// <summary>Seeds told on every run; CRUX_CHAOS_SEEDS asks for more.</summary>
+    /// <summary>Seeds of a long run; CRUX_CHAOS_SEEDS asks for more.</summary>
     private const int Seeds = 20;
 
     private static readonly byte[] Fresh = [.. Enumerable.Repeat((byte)99, 32)];
@@ -90,7 +90,7 @@ public sealed class LateOrderStories
     [Fact]
     public void Whatever_else_happens_the_flock_ends_with_keys_that_the_revoked_node_has_not()
     {
-        var seeds = int.TryParse(Environment.GetEnvironmentVariable("CRUX_CHAOS_SEEDS"), out var asked) ? asked : Seeds;
+        var seeds = int.TryParse(Environment.GetEnvironmentVariable("CRUX_CHAOS_SEEDS"), out var asked) ? asked : (int)Sweep.Seeds(Seeds);
         for (var seed = 1; seed <= seeds; seed++)
             RevokeAmidMishaps(seed);
     }
