@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Crux.Bench;
 using Crux.Bench.Etcd;
+using Crux.Bench.Placement;
 using Crux.Bench.Stampede;
 using Crux.System.Load;
 using Crux.System.Tests.Lab;
@@ -34,6 +35,7 @@ Bench[] benches =
     Serf.Bench,
     Starved.Bench,
     EtcdContest.Bench,
+    PlacementContest.Bench,
 ];
 var chosen = args.Length == 0 ? benches : [.. benches.Where(bench => args.Contains(bench.Name))];
 if (chosen.Length == 0 || args.Any(name => benches.All(bench => bench.Name != name)))

@@ -46,6 +46,21 @@ public sealed class ProctorTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_member_whose_dean_is_slow_to_connect_gets_a_longer_grace(bool leaderChanges)
+    {
+        var flock = Started(4, Web);
+        (flock.Nodes[0].IsConnected, flock.Nodes[0].IsStarting) = (false, true);
+        if (leaderChanges)
+            flock.ReplaceProctor();
+        flock.Run(28);
+        Assert.Equal(4, flock.Serving("web1"));
+        flock.Run(6);
+        Assert.Equal(5, flock.Serving("web1"));
+    }
+
     [Fact]
     public void A_cut_off_node_keeps_its_share_and_the_surplus_stops_after_healing()
     {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Crux.Daemon.Logging;
 using Crux.Node;
 using Crux.Placement;
+using Crux.Placement.Dean;
 using Crux.Services.Operator;
 using Microsoft.Extensions.Hosting.Systemd;
 
@@ -33,6 +34,8 @@ internal static class RunCommand
             using var loggers = ConsoleLogs.Create(configuration.Root, levels);
             var reporter = new RunReporter(loggers.CreateLogger("Crux.Daemon"), new SystemdNotifier());
             reporter.UnknownKeys(configuration.UnknownKeys);
+            // Before the node joins its flock, so that a mistake in the list does not make it come and go.
+            LocalList.Read(configuration.Options.List);
             await using var node = new CruxNode(configuration.Options, BuiltInSystems.List, loggers, levels: levels);
             return await RunAsync(node, reporter, asked);
         }

@@ -51,6 +51,9 @@ internal sealed class Story
     /// <summary>Something that had to hold doesn't.</summary>
     public void Broke(string text) => Line('!', "red", text);
 
+    /// <summary>A file, or what a command printed: indented under the text, and never wrapped.</summary>
+    public void Quote(string text) => Raw(string.Join('\n', text.TrimEnd().Split('\n').Select(line => new string(' ', Indent + 2) + line)));
+
     public void Table(Table table)
     {
         lock (_gate)

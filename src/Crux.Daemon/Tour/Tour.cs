@@ -64,12 +64,24 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
     private async Task PlayAsync(TourFlock flock, CancellationToken cancel)
     {
         await ActAsync("power on", "Power on", () => PowerOnAsync(flock, cancel));
-        await ActAsync("register", $"{First} registers", () => RegisterAsync(flock, cancel));
+        var acts = options.Samples is { } samples ? new OperatorActs(samples, new CruxRunner(options.Crux, flock, story), flock, story) : null;
+        if (acts is null)
+        {
+            await ActAsync("register", $"{First} registers", () => RegisterAsync(flock, cancel));
+        }
+        else
+        {
+            await ActAsync("seal", "The operator seals the flock", () => acts.SealAsync(cancel));
+            await ActAsync("publish", "The operator publishes Galumph, a gRPC service in C#", () => acts.PublishAsync(First, cancel));
+            await ActAsync("register", "The operator says what should run", () => acts.ApplyAsync(cancel));
+        }
         await ActAsync("call", "A client calls by name", () => CallAsync(flock, cancel));
-        await ActAsync("update", $"{Second} starts", () => UpdateAsync(flock, cancel));
+        await ActAsync("update", $"{Second} starts", () => UpdateAsync(flock, acts, cancel));
         if (options.LosesLeader)
         {
             await ActAsync("lose the leader", "The leader's machine dies", () => LoseLeaderAsync(flock, cancel));
+            if (acts is not null)
+                await ActAsync("move", "Its work moves", () => MoveAsync(acts, cancel));
         }
         else
         {
@@ -128,13 +140,20 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
         story.Held($"A client on {home.Name} asks for 'galumph2' and gets the best there is: {_callers.ServedBy}");
     }
 
-    private async Task UpdateAsync(TourFlock flock, CancellationToken cancel)
+    private async Task UpdateAsync(TourFlock flock, OperatorActs? acts, CancellationToken cancel)
     {
-        // One of the homes is the leader's, so that the next act takes a serving instance with it.
-        var homes = Homes(flock, Math.Min(2, options.Nodes));
-        await Task.WhenAll(homes.Select(node => StartPointAsync(node, Second, cancel)));
-        await ListedAsync(flock, Second, homes.Count, cancel);
-        story.Held($"{Second} registered on {Names(homes)}");
+        if (acts is null)
+        {
+            // One of the homes is the leader's, so that the next act takes a serving instance with it.
+            var homes = Homes(flock, Math.Min(2, options.Nodes));
+            await Task.WhenAll(homes.Select(node => StartPointAsync(node, Second, cancel)));
+            await ListedAsync(flock, Second, homes.Count, cancel);
+            story.Held($"{Second} registered on {Names(homes)}");
+        }
+        else
+        {
+            await acts.UpdateAsync(Second, cancel);
+        }
         await UntilAsync($"the client has moved to {Second}", () => _callers!.ServedBy.StartsWith(Second, StringComparison.Ordinal), cancel);
         story.Held($"The client has moved by itself: {_callers!.ServedBy}");
         await CallsGoOnAsync(cancel);
@@ -143,7 +162,9 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
     private async Task LoseLeaderAsync(TourFlock flock, CancellationToken cancel)
     {
         var lost = flock.Leader!;
-        var survivors = flock.Nodes.Where(node => node != lost).Sum(node => node.Points.Count);
+        await using var reeve = new ReeveEye(flock.Up.Last(node => node != lost).Socket);
+        var lostPrefix = $"{lost.Name}:";
+        var survivors = (await reeve.ListAsync(cancel)).Entries.Count(entry => !entry.NetId.StartsWith(lostPrefix, StringComparison.Ordinal));
         var before = story.Elapsed;
         _callers!.ExpectDeath();
         await lost.AbortAsync();
@@ -154,16 +175,23 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
         await UntilAsync("the survivors have one leader", flock.IsLed, cancel);
         story.Held($"{flock.Leader!.Name} leads");
 
-        await using var reeve = new ReeveEye(flock.Up.Last().Socket);
         await UntilAsync("the new steward lists every surviving service", async () =>
         {
             var known = await reeve.ListAsync(cancel);
-            return known.Steward == StewardState.Ready && known.Entries.Count == survivors;
+            return known.Steward == StewardState.Ready && known.Entries.Count >= survivors && !known.Entries.Any(entry => entry.NetId.StartsWith(lostPrefix, StringComparison.Ordinal));
         }, cancel);
         _summary.SecondsToRecover = (story.Elapsed - before).TotalSeconds;
         story.Held($"A new steward lists all {survivors} surviving service points");
         await CallsGoOnAsync(cancel);
         story.Held($"The calls went on: {_callers!.ServedBy}");
+    }
+
+    private async Task MoveAsync(OperatorActs acts, CancellationToken cancel)
+    {
+        story.Say("The new leader waits ten seconds, in case the old one is only restarting");
+        await UntilAsync("the lost instances serve on other nodes", () => acts.HasRecoveredAsync(cancel), cancel);
+        await acts.ShowInstancesAsync(cancel);
+        story.Held("The lost instances serve on other nodes, and nobody had to ask for it");
     }
 
     /// <summary>The leader first, then others: what the acts want to lose must be lost with it.</summary>
@@ -211,10 +239,13 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
     {
         story.Act("Kept up");
         story.Say("The flock stays until Ctrl-C. In another terminal:");
-        story.Raw($"  export CRUX__SOCKET={flock.Up.First().Socket}");
+        story.Raw($"  export CRUX__SOCKET={flock.Up.First().Socket} CRUX__OPERATOR_KEY={flock.OperatorKeyPath}");
         // ./try says where it put crux; one that is installed is on PATH.
         var crux = Environment.GetEnvironmentVariable("CRUX_COMMAND") ?? "crux";
-        foreach (var command in (ReadOnlySpan<string>)["status", "lookup galumph2 --why", "watch"])
+        string[] commands = options.Samples is null
+            ? ["status", "lookup galumph2 --why", "watch"]
+            : ["run samples/hello.sh --as hello_1 -n 3     # or any program of yours", "ps", "logs hello -f", "status"];
+        foreach (var command in commands)
             story.Raw($"  {crux} {command}");
     }
 

@@ -1,5 +1,7 @@
 using Crux.Node;
 using Crux.Node.Security;
+using Crux.Placement;
+using Crux.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Crux.Daemon.Tour;
@@ -20,6 +22,8 @@ internal sealed class TourFlock : IAsyncDisposable
     private TourFlock(string directory, uint block) => (_directory, Range) = (directory, new AddressRange(block, 24));
 
     public string Directory => _directory;
+
+    public string OperatorKeyPath => Path.Combine(_directory, FlockName + ".operator");
 
     public AddressRange Range { get; }
 
@@ -65,13 +69,15 @@ internal sealed class TourFlock : IAsyncDisposable
         var flockFile = Path.Combine(_directory, FlockName + ".flock");
         using (var operatorKey = OperatorKey.Create())
         {
-            operatorKey.Write(Path.Combine(_directory, FlockName + ".operator"));
+            operatorKey.Write(OperatorKeyPath);
             FlockFile.Create(operatorKey.PublicKey).Write(flockFile);
         }
         for (var i = 1; i <= nodes; i++)
             Nodes.Add(Compose(i, flockFile, logs));
         await Task.WhenAll(Nodes.Select(node => node.Node.StartAsync(cancel)));
     }
+
+    public Task WhenStoreExistsAsync(CancellationToken cancel) => Task.WhenAll(Up.Select(node => node.Node.GetSystem<IGroupInfo>().WhenCreatedAsync(cancel)));
 
     private TourNode Compose(int number, string flockFile, ILoggerFactory logs)
     {
@@ -95,7 +101,7 @@ internal sealed class TourFlock : IAsyncDisposable
             StateDirectory = home,
             Socket = socket,
         };
-        return new TourNode(name, address, socket, new CruxNode(options, logs));
+        return new TourNode(name, address, socket, home, new CruxNode(options, BuiltInSystems.List, logs));
     }
 
     /// <summary>Everything at once and with no goodbye: there is nobody left to say it to.</summary>

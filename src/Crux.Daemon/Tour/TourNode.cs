@@ -1,9 +1,10 @@
 using Crux.Node;
+using Crux.Picket;
 
 namespace Crux.Daemon.Tour;
 
 /// <summary>One node of the tour and what runs beside it.</summary>
-internal sealed class TourNode(string name, NetAddress address, string socket, CruxNode node)
+internal sealed class TourNode(string name, NetAddress address, string socket, string stateDirectory, CruxNode node)
 {
     public string Name { get; } = name;
 
@@ -25,6 +26,7 @@ internal sealed class TourNode(string name, NetAddress address, string socket, C
     {
         IsUp = false;
         await Node.AbortAsync();
+        await Task.Run(() => PicketSystem.KillAll(stateDirectory));
         await Task.WhenAll(Points.Select(point => point.AbortAsync()));
         Points.Clear();
     }

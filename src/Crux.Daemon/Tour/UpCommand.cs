@@ -24,15 +24,19 @@ internal static class UpCommand
         });
         var keep = new Option<bool>("--keep") { Description = "Stay up after the last act, and print how to use crux against this flock. Ctrl-C ends it." };
         var json = new Option<bool>("--json") { Description = "Print the summary as one JSON object on the last line." };
+        var samples = new Option<DirectoryInfo?>("--samples") { Description = "Publish and run the builds galumph2_3 and galumph2_4 in this folder, as ./try does.", HelpName = "DIRECTORY" };
+        var crux = new Option<FileInfo?>("--crux") { Description = "The crux that --samples runs. Default: the one on PATH.", HelpName = "PATH" };
 
         var command = new Command(
             "up",
             "Start a flock in this one process, each node on a loopback address of its own, and watch it come to life: nodes find each other, "
             + "a leader is there, a service registers, a client follows it to its next version, the leader is lost, and the calls go on.")
         {
-            nodes, keep, json,
+            nodes, keep, json, samples, crux,
         };
-        command.SetAction((parsed, cancel) => RunAsync(new UpOptions(parsed.GetValue(nodes), parsed.GetValue(keep), parsed.GetValue(json)), cancel));
+        command.SetAction((parsed, cancel) => RunAsync(
+            new UpOptions(parsed.GetValue(nodes), parsed.GetValue(keep), parsed.GetValue(json)) { Samples = parsed.GetValue(samples)?.FullName, Crux = parsed.GetValue(crux)?.FullName ?? "crux" },
+            cancel));
         return command;
     }
 

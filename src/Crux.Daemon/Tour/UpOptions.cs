@@ -9,6 +9,12 @@ internal sealed record UpOptions(int Nodes, bool Keep, bool Json)
     /// <summary>With fewer nodes nobody is left over to lose.</summary>
     public const int FewestForLosingTheLeader = 3;
 
+    /// <summary>The folder with the builds of Galumph to publish; null to start Galumph in this process instead.</summary>
+    public string? Samples { get; init; }
+
+    /// <summary>The command <c>crux</c>.</summary>
+    public string Crux { get; init; } = "crux";
+
     /// <summary>On how many nodes the first version of the service runs.</summary>
     public int FirstVersionPoints => Math.Min(3, Nodes);
 

@@ -120,9 +120,11 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
         if (!IsFenced)
             return;
         var view = node.View.Current;
-        foreach (var gone in _deans.Keys.Where(dean => view.Find(dean) is not { Status: MemberStatus.Alive }).ToList())
+        bool IsAlive(NodeId id) => view.Find(id) is { Status: MemberStatus.Alive };
+        foreach (var gone in _deans.Keys.Where(dean => !IsAlive(dean)).ToList())
             Drop(gone);
-        foreach (var (dean, share) in machine.Step(node.Clock.Now(), view.Size))
+        var alive = view.Size - view.UnnamedUnreachable - view.Members.Count(member => member.Status != MemberStatus.Alive);
+        foreach (var (dean, share) in machine.Step(node.Clock.Now(), alive, IsAlive))
             _deans[dean].Send(share);
         if (machine.IsBalanced && machine.Planned.Rebalance != 0)
         {

@@ -14,13 +14,16 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Instant began)
     /// <summary>How long a node may be away before its instances are placed elsewhere. A restart of its daemon takes less.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
+    /// <summary>The same for a node that the flock sees alive: its daemon is probably still starting.</summary>
+    public static readonly TimeSpan MemberGrace = TimeSpan.FromSeconds(30);
+
     /// <summary>How many instances a rebalance moves at a time.</summary>
     private const int MaxRebalanceMoves = 4;
 
     private readonly SortedDictionary<NodeId, NodeRecord> _nodes = [];
     private readonly LeaseBook _leases = new(epoch == 1 ? began : began + LeaseBook.Expiry);
     private readonly RefusalBook _refusals = new();
-    private readonly Instant _firstGraceEnds = began + Grace;
+    private readonly Instant _began = began;
     private Instant _lastArrival = began;
     private Instant _nextStep = began;
     private ulong _serial;
@@ -73,12 +76,12 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Instant began)
     }
 
     /// <summary>Plans if anything has changed, and returns the shares to send.</summary>
-    /// <param name="members">How many nodes the flock has.</param>
-    public List<(NodeId Node, Share Share)> Step(Instant now, int members)
+    /// <param name="members">How many nodes the flock sees alive.</param>
+    public List<(NodeId Node, Share Share)> Step(Instant now, int members, Func<NodeId, bool> isAlive)
     {
         if (now < _nextStep)
             return [];
-        foreach (var lost in _nodes.Values.Where(node => node.AwaySince + Grace <= now).ToList())
+        foreach (var lost in _nodes.Values.Where(node => node.AwaySince + (isAlive(node.Id) ? MemberGrace : Grace) <= now).ToList())
             _nodes.Remove(lost.Id);
         IsHolding = IsHolding && ShouldHold(now, members);
         var listed = Intent.Services.ToDictionary(service => service.Name);
@@ -113,7 +116,9 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Instant began)
 
     // A later proctor always waits the grace: the last leader may only be restarting its daemon, and is in no view meanwhile.
     // In a large flock it also waits for as long as deans keep arriving.
-    private bool ShouldHold(Instant now, int members) => _nodes.Count >= members ? epoch > 1 && now < _firstGraceEnds : now < Instant.Max(_firstGraceEnds, _lastArrival + (Grace / 2));
+    private bool ShouldHold(Instant now, int members) => _nodes.Count >= members
+        ? epoch > 1 && now < _began + Grace
+        : now < Instant.Max(_began + (epoch > 1 ? MemberGrace : Grace), _lastArrival + (Grace / 2));
 
     private void NoteRefusals(Dictionary<string, ListedService> listed, Instant now)
     {

@@ -80,7 +80,8 @@ internal sealed class SimulatedFlock
                 else
                     Proctor.Disconnected(node.Id, Now);
             }
-            foreach (var (id, share) in Proctor.Step(Now, Nodes.Count(node => node is { IsPowered: true, IsConnected: true })))
+            var members = Nodes.Where(node => node.IsPowered && (node.IsConnected || node.IsStarting)).Select(node => node.Id).ToList();
+            foreach (var (id, share) in Proctor.Step(Now, members.Count, members.Contains))
             {
                 var node = Nodes.Single(node => node.Id == id);
                 if (delivers?.Invoke(node) ?? true)

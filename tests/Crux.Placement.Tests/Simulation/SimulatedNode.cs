@@ -19,6 +19,9 @@ internal sealed class SimulatedNode(int number)
 
     public bool IsConnected { get; set; } = true;
 
+    /// <summary>Whether the flock sees it alive even while its dean is not connected.</summary>
+    public bool IsStarting { get; set; }
+
     /// <summary>Why picket refuses every start; empty if it doesn't.</summary>
     public string Refusal { get; set; } = "";
 

@@ -11,10 +11,12 @@ namespace Crux.System.Tests.Lab;
 /// </summary>
 internal sealed class LabSpace : IAsyncDisposable
 {
-    // A sysfs of the new namespace: .NET reads interface states there.
+    // A sysfs of the new namespace: .NET reads interface states there. The cgroups stay visible, for the launcher.
     private const string HolderScript =
         """
-        mount -t sysfs sysfs /sys 2>/dev/null || :
+        exec 3</sys/fs/cgroup
+        mount -t sysfs sysfs /sys 2>/dev/null && mount --no-canonicalize --rbind /proc/self/fd/3 /sys/fs/cgroup 2>/dev/null
+        exec 3<&-
         hostname "$1"
         ip link set lo up || exit 1
         echo ready

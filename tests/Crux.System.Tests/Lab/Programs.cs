@@ -16,6 +16,9 @@ internal static class Programs
 
     public static string Load => Installed("tests/Crux.System.Load", "Crux.System.Load");
 
+    /// <summary>The folder with a build of the Galumph sample, such as version <c>2_3</c>.</summary>
+    public static string Galumph(string version) => Path.GetDirectoryName(Built($"samples/Galumph/Galumph.Server{version}", $"Galumph.Server{version}"))!;
+
     /// <summary>The path of a project's executable.</summary>
     /// <exception cref="FileNotFoundException">It isn't built; the message says how to.</exception>
     public static string Built(string project, string name) => Find(project, name);

@@ -1,0 +1,42 @@
+using Crux.System.Tests.Lab;
+
+namespace Crux.Bench.Placement;
+
+/// <summary>Crux with its default settings.</summary>
+internal sealed class CruxScheduler(LabFlock flock) : IScheduler
+{
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        foreach (var node in flock.Nodes)
+            node.Start();
+        await flock.WhenWholeAsync(flock.Nodes, PlacementContest.Limit, cancellationToken);
+        await CruxAsync(["flock", "seal", "--expect", $"{flock.Nodes.Count}", "--timeout", "60s"], cancellationToken);
+        await CruxAsync(["lists"], cancellationToken);
+    }
+
+    public async Task ScaleAsync(int count, CancellationToken cancellationToken)
+    {
+        var list = flock.Lab.Directory.In("bench.khan");
+        await File.WriteAllTextAsync(list, $"run idle1 x{count} {{\n  exec \"/bin/sleep\" \"86400\"\n  cpu 0.02\n  memory 16MiB\n}}\n", cancellationToken);
+        await CruxAsync(["apply", list], cancellationToken);
+    }
+
+    public async Task<LabHost> FindFollowerAsync(CancellationToken cancellationToken)
+    {
+        var leader = await flock.LeaderAsync(flock.Nodes[0], cancellationToken);
+        return flock.Nodes.Last(node => node != leader).Host;
+    }
+
+    public async Task CleanAsync()
+    {
+        foreach (var node in flock.Nodes)
+            await node.Host.Start("stop-all", Programs.Fulcrum, ["launcher", "--state", node.StateDirectory, "--stop-all"]).WaitForExitAsync(PlacementContest.Limit, CancellationToken.None);
+    }
+
+    private async Task CruxAsync(string[] arguments, CancellationToken cancellationToken)
+    {
+        var crux = flock.Nodes[0].Crux([.. arguments, "--operator-key", flock.Lab.Directory.In("lab.operator")]);
+        if (await crux.WaitForExitAsync(PlacementContest.Limit, cancellationToken) != 0)
+            throw new InvalidOperationException(crux.Story);
+    }
+}

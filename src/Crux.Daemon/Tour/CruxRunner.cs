@@ -1,0 +1,50 @@
+using System.ComponentModel;
+using System.Diagnostics;
+
+namespace Crux.Daemon.Tour;
+
+/// <summary>Runs the real <c>crux</c> against the tour's flock, as an operator would.</summary>
+internal sealed class CruxRunner(string program, TourFlock flock, Story story)
+{
+    /// <summary>Shows the command and its output.</summary>
+    public async Task ShowAsync(CancellationToken cancel, params string[] arguments)
+    {
+        story.Say($"$ crux {string.Join(' ', arguments)}");
+        story.Quote(await RunAsync(cancel, arguments));
+    }
+
+    /// <summary>Returns the command's output.</summary>
+    /// <exception cref="TourBrokeException">It failed.</exception>
+    public async Task<string> RunAsync(CancellationToken cancel, params string[] arguments)
+    {
+        var info = new ProcessStartInfo(program, ["--socket", flock.Up.Last().Socket, "--operator-key", flock.OperatorKeyPath, "--timeout", "60s", .. arguments])
+        {
+            WorkingDirectory = flock.Directory,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        using var crux = Start(info);
+        try
+        {
+            var (output, error) = (crux.StandardOutput.ReadToEndAsync(cancel), crux.StandardError.ReadToEndAsync(cancel));
+            await crux.WaitForExitAsync(cancel);
+            return crux.ExitCode == 0 ? await output : throw new TourBrokeException($"'crux {arguments[0]}' ended with {crux.ExitCode}: {await output} {await error}");
+        }
+        finally
+        {
+            crux.Kill();
+        }
+    }
+
+    private static Process Start(ProcessStartInfo info)
+    {
+        try
+        {
+            return Process.Start(info)!;
+        }
+        catch (Win32Exception problem)
+        {
+            throw new TourBrokeException($"crux can't be started; name it with --crux. {problem.Message}");
+        }
+    }
+}
