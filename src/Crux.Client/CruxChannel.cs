@@ -21,12 +21,14 @@ public sealed class CruxChannel : ChannelBase, IAsyncDisposable
     private readonly CallInvoker _invoker;
     private readonly RouteHandler _handler;
 
-    internal CruxChannel(Route route)
+    internal CruxChannel(Route route, GrpcChannelOptions? channel = null)
         : base(route.Selector.ToString())
     {
         Route = route;
         _handler = new RouteHandler(route);
-        _channel = GrpcChannel.ForAddress(Address, new GrpcChannelOptions { HttpHandler = _handler });
+        channel ??= OptionsOf(route.Options);
+        channel.HttpHandler = _handler;
+        _channel = GrpcChannel.ForAddress(Address, channel);
         _invoker = _channel.Intercept(new AttemptsInterceptor(route));
     }
 
@@ -39,11 +41,20 @@ public sealed class CruxChannel : ChannelBase, IAsyncDisposable
     /// <param name="configure">Has the last word over the settings.</param>
     /// <exception cref="FormatException">The selector can't be parsed.</exception>
     /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">A setting is out of its range.</exception>
-    public static CruxChannel For(string selector, Action<CruxClientOptions>? configure = null)
+    public static CruxChannel For(string selector, Action<CruxClientOptions>? configure = null) => For(selector, configure, _ => { });
+
+    /// <summary>The same, with gRPC's usual channel options: message sizes, compression, call credentials, logging.</summary>
+    /// <param name="configureChannel">Runs after the settings are applied. It must not set a handler or an HTTP client.</param>
+    /// <exception cref="ArgumentException"><paramref name="configureChannel"/> sets a handler or an HTTP client.</exception>
+    public static CruxChannel For(string selector, Action<CruxClientOptions>? configure, Action<GrpcChannelOptions> configureChannel)
     {
         var parsed = Selector.Parse(selector);
         var options = ClientSettings.FromEnvironment(configure);
-        return new CruxChannel(new Route(CruxProcess.Lease(options.Socket, options.ReconnectPause, options.HoldPeriod), parsed, options));
+        var channel = OptionsOf(options);
+        configureChannel(channel);
+        if (channel.HttpHandler is not null || channel.HttpClient is not null)
+            throw new ArgumentException("Crux makes the channel's connections: leave HttpHandler and HttpClient unset.", nameof(configureChannel));
+        return new CruxChannel(new Route(CruxProcess.Lease(options.Socket, options.ReconnectPause, options.HoldPeriod), parsed, options), channel);
     }
 
     /// <inheritdoc/>
@@ -59,4 +70,11 @@ public sealed class CruxChannel : ChannelBase, IAsyncDisposable
 
     /// <inheritdoc/>
     protected override Task ShutdownAsyncCore() => DisposeAsync().AsTask();
+
+    private static GrpcChannelOptions OptionsOf(CruxClientOptions options)
+    {
+        var channel = new GrpcChannelOptions();
+        channel.MaxReceiveMessageSize = options.MaxMessageBytes ?? channel.MaxReceiveMessageSize;
+        return channel;
+    }
 }

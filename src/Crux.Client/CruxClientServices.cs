@@ -1,7 +1,6 @@
 using Crux.Client.Attempts;
 using Crux.Client.Selection;
 using Grpc.Net.ClientFactory;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -44,8 +43,9 @@ public static class CruxClientServices
         where TClient : class
     {
         var parsed = Selector.Parse(selector);
+        ClientSettings.AddServices(services);
         services.AddOptions<CruxClientOptions>(name)
-            .Configure<IServiceProvider>((options, provider) => provider.GetService<IConfiguration>()?.GetSection(ClientSettings.Section).Bind(options))
+            .Configure<IServiceProvider>((options, provider) => ClientSettings.Bind(provider, options))
             .Configure(options => configure?.Invoke(options))
             .ValidateDataAnnotations()
             .ValidateOnStart();
@@ -53,6 +53,8 @@ public static class CruxClientServices
         Route RouteOf(IServiceProvider provider) =>
             provider.GetRequiredService<Routes>().Get(name, parsed, provider.GetRequiredService<IOptionsMonitor<CruxClientOptions>>().Get(name));
         var builder = services.AddGrpcClient<TClient>(name, options => options.Address = CruxChannel.Address)
+            .ConfigureChannel((provider, channel) =>
+                channel.MaxReceiveMessageSize = provider.GetRequiredService<IOptionsMonitor<CruxClientOptions>>().Get(name).MaxMessageBytes ?? channel.MaxReceiveMessageSize)
             // What the application says for all of its HTTP clients is about others: a handler that sends a request again would have it done twice, and one that
             // looks names up finds none. What is added to the returned builder comes later, and stays.
             .ConfigureAdditionalHttpMessageHandlers((handlers, _) => handlers.Clear())

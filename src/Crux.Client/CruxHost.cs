@@ -20,7 +20,7 @@ public static class CruxHost
     /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">A setting is out of its range.</exception>
     public static async Task RunAsync(CruxServiceMethod service, string[] args)
     {
-        using var logging = LoggerFactory.Create(builder => builder.AddSimpleConsole(console => console.SingleLine = true));
+        using var logging = LoggingOf(args);
         await RunAsync(service, args, logging, CancellationToken.None);
     }
 
@@ -31,19 +31,14 @@ public static class CruxHost
         var attribute = service.Method.GetCustomAttribute<CruxServiceAttribute>()
             ?? throw new ArgumentException($"{service.Method.Name} has no [CruxService(\"api_version\")]: say which instance it implements.", nameof(service));
         var instance = InstanceName.Parse(attribute.Instance);
-        var configuration = new ConfigurationBuilder()
-            .AddJsonFile(Path.Combine(AppContext.BaseDirectory, "appsettings.json"), optional: true)
-            .AddEnvironmentVariables()
-            .AddCommandLine(args)
-            .Build()
-            .GetSection(ClientSettings.Section);
+        var configuration = ConfigurationOf(args);
+        var unknown = UnknownSettings.In(logging);
         var options = new CruxServiceOptions();
-        configuration.Bind(options);
+        ClientSettings.Bind(configuration, options, unknown);
         ClientSettings.Check(options);
         var clientOptions = new CruxClientOptions();
-        configuration.Bind(clientOptions);
+        ClientSettings.Bind(configuration, clientOptions, unknown);
         ClientSettings.Check(clientOptions);
-
         await using var lease = new ProcessLease(CruxProcess.Lease(options.Socket, options.ReconnectPause, options.HoldPeriod));
         using var quit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using var terminated = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => Ask(signal, quit));
@@ -51,6 +46,22 @@ public static class CruxHost
         await using var network = new ServiceNetwork(instance, options, clientOptions, lease.Process, logging, quit);
         await network.RunAsync(service);
     }
+
+    /// <summary>Logs to the console, as section <c>Logging</c> says.</summary>
+    internal static ILoggerFactory LoggingOf(string[] args) => LoggerFactory.Create(builder =>
+    {
+        var section = ConfigurationOf(args).GetSection("Logging");
+        // ASP.NET Core logs four lines for each call at the level Information.
+        if (string.IsNullOrEmpty(section["LogLevel:Default"]) && string.IsNullOrEmpty(section["LogLevel:Microsoft"]))
+            builder.AddFilter("Microsoft.AspNetCore", LogLevel.Warning);
+        builder.AddSimpleConsole(console => console.SingleLine = true).AddConfiguration(section);
+    });
+
+    private static IConfigurationRoot ConfigurationOf(string[] args) => new ConfigurationBuilder()
+        .AddJsonFile(Path.Combine(AppContext.BaseDirectory, "appsettings.json"), optional: true)
+        .AddEnvironmentVariables()
+        .AddCommandLine(args)
+        .Build();
 
     private static void Ask(PosixSignalContext signal, CancellationTokenSource quit)
     {

@@ -1,13 +1,13 @@
 using Crux.Client.Connect;
 using Crux.Client.Hosting;
 using Crux.Listening;
+using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.HostFiltering;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -52,20 +52,18 @@ public static class CruxServiceHosting
         if (!services.Any(service => service.ServiceType == typeof(IServer)))
             builder.WebHost.UseKestrelCore();
         services.AddSingleton<IConnectionListenerFactory, BoundedTransport>();
+        ClientSettings.AddServices(services);
         services.AddOptions<CruxServiceOptions>()
-            .Configure<IConfiguration>((options, configuration) => configuration.GetSection(ClientSettings.Section).Bind(options))
+            .Configure<IServiceProvider>((options, provider) => ClientSettings.Bind(provider, options))
             .ValidateDataAnnotations()
             .ValidateOnStart();
         // Whom it calls knows it as what it serves: that is the name that an operator's rules use.
         services.PostConfigureAll<CruxClientOptions>(options => options.ClientName ??= first.ToString());
-        // One for all calls: gRPC would make one for each.
-        services.AddSingleton<HopInterceptor>();
-        services.AddGrpc(options =>
-        {
-            options.Interceptors.Add<HopInterceptor>();
-            // Or what the application maps itself would answer for everything that comes after it, and that is Crux's services.
-            options.IgnoreUnknownServices = true;
-        });
+        ServicePipeline.AddServices(services);
+        // Or what the application maps itself would answer for everything that comes after it, and that is Crux's services.
+        services.AddGrpc(options => options.IgnoreUnknownServices = true);
+        services.AddOptions<GrpcServiceOptions>().PostConfigure<IOptions<CruxServiceOptions>>((grpc, options) =>
+            grpc.MaxReceiveMessageSize = options.Value.MaxMessageBytes ?? grpc.MaxReceiveMessageSize);
         services.AddGrpcHealthChecks();
         // What grpc.health.v1 says is as new as the beats are, and known from the start. An application that wants it otherwise has the later word.
         services.AddOptions<HealthCheckPublisherOptions>().Configure<IOptions<CruxServiceOptions>>((publisher, options) =>

@@ -41,6 +41,12 @@ public static class CruxTrailers
     /// <summary>The reason of a call that was allowed when it began, and that a change of the flock's rules has ended.</summary>
     public const string Revoked = "revoked";
 
+    /// <summary>The reason of a stream that its instance ended because it is stopping. A new call goes to another instance.</summary>
+    public const string Stopping = "stopping";
+
+    /// <summary>The trailer by which a service says so. It is about one hop.</summary>
+    internal const string Stopped = "crux-stopping";
+
     /// <summary>
     /// Set by a service on a call that it refuses without having begun it: the client then places the call again, whatever its
     /// method is. Throw <see cref="CruxFault.NotProcessed"/> for it. It is about one hop, and never handed to the client's caller.
@@ -62,5 +68,5 @@ public static class CruxTrailers
         return rest;
     }
 
-    private static bool IsOwn(Metadata.Entry entry) => entry.Key is Reason or Service or Tried or NotProcessed;
+    private static bool IsOwn(Metadata.Entry entry) => entry.Key is Reason or Service or Tried or NotProcessed or Stopped;
 }

@@ -55,6 +55,7 @@ internal sealed class LocalHost : IAsyncDisposable
                 {
                     listen.Protocols = HttpProtocols.Http2;
                     listen.Use(next => connection => users.LetInAsync(connection, next));
+                    listen.Use(AuthorityReader.Use);
                     listen.Use(GrpcHost.LetGo);
                 });
                 // crux opens TLS itself and speaks as over the socket from there on.

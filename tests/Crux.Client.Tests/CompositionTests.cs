@@ -128,7 +128,7 @@ public sealed class CompositionTests
     }
 
     [Theory]
-    [InlineData("RescanPeriod", "02:00:00", "Crux:RescanPeriod must be from 0 (push only) to 01:00:00.")]
+    [InlineData("RescanPeriod", "02:00:00", "Crux:RescanPeriod must be from 0 (push only) to 1h.")]
     [InlineData("MaxAttempts", "0", "Crux:MaxAttempts must be from 1 to 20.")]
     [InlineData("Socket", "", "Crux:Socket is empty")]
     public async Task A_client_s_settings_are_checked_at_start(string key, string value, string message)
@@ -144,18 +144,18 @@ public sealed class CompositionTests
     }
 
     [Theory]
-    [InlineData("HeartbeatPeriod", "00:00:00.001", "Crux:HeartbeatPeriod must be from 00:00:00.050 to 00:10:00.")]
+    [InlineData("HeartbeatPeriod", "00:00:00.001", "Crux:HeartbeatPeriod must be from 50ms to 10m.")]
     [InlineData("Bind", "nonsense", "Crux:Bind is 'nonsense'")]
     [InlineData("InstanceId", "not a name", "Crux:InstanceId needs")]
     [InlineData("Socket", "", "Crux:Socket is empty")]
     [InlineData("Bind", "127.0.0.1", "Crux:Bind is '127.0.0.1'")]
     [InlineData("Group", "not a name", "Crux:Group is 'not a name'")]
-    [InlineData("HealthDeadline", "01:00:00", "Crux:HealthDeadline must be from 00:00:00.010 to 00:10:00.")]
+    [InlineData("HealthDeadline", "01:00:00", "Crux:HealthDeadline must be from 10ms to 10m.")]
     [InlineData("HealthDeadline", "00:00:15", "Crux:HealthDeadline is 00:00:15: it must be less than the 00:00:15 that a heartbeat holds")]
-    [InlineData("DrainGrace", "-00:00:01", "Crux:DrainGrace must be from 0 to 01:00:00.")]
-    [InlineData("DrainQuiet", "00:02:00", "Crux:DrainQuiet must be from 0 to 00:01:00.")]
-    [InlineData("ReconnectPause", "00:00:00", "Crux:ReconnectPause must be from 00:00:00.010 to 00:01:00.")]
-    [InlineData("HoldPeriod", "01:00:00", "Crux:HoldPeriod must be from 0 to 00:10:00.")]
+    [InlineData("DrainGrace", "-00:00:01", "Crux:DrainGrace must be from 0 to 1h.")]
+    [InlineData("DrainQuiet", "00:02:00", "Crux:DrainQuiet must be from 0 to 1m.")]
+    [InlineData("ReconnectPause", "00:00:00", "Crux:ReconnectPause must be from 10ms to 1m.")]
+    [InlineData("HoldPeriod", "01:00:00", "Crux:HoldPeriod must be from 0 to 10m.")]
     public async Task A_service_s_settings_are_checked_at_start(string key, string value, string message)
     {
         var builder = WebApplication.CreateBuilder();

@@ -24,6 +24,8 @@ internal sealed class Thief : IAsyncDisposable
         _channel = GrpcChannel.ForAddress($"https://{address}", new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { SslOptions = options }, DisposeHttpClient = true });
     }
 
+    public Health.HealthClient Health => new(_channel);
+
     /// <summary>Takes a key that was signed under <paramref name="name"/> for calling <paramref name="service"/>.</summary>
     public static async Task<Thief> StealAsync(LocalNode node, TestService service, string name)
     {
@@ -62,7 +64,7 @@ internal sealed class Thief : IAsyncDisposable
     }
 
     public AsyncServerStreamingCall<HealthCheckResponse> Watch() =>
-        new Health.HealthClient(_channel).Watch(new HealthCheckRequest(), cancellationToken: TestContext.Current.CancellationToken);
+        Health.Watch(new HealthCheckRequest(), cancellationToken: TestContext.Current.CancellationToken);
 
     public ValueTask DisposeAsync()
     {

@@ -11,6 +11,9 @@ const HANDSHAKE_LIMIT_MS = 3000;
 const ANSWER_LIMIT_MS = 5000;
 const SHORTEST_PAUSE_MS = 200;
 
+// By default grpc-js waits up to two minutes between attempts to connect, and would find a restarted daemon late.
+const CHANNEL = { 'grpc.initial_reconnect_backoff_ms': SHORTEST_PAUSE_MS, 'grpc.max_reconnect_backoff_ms': SHORTEST_PAUSE_MS };
+
 // A daemon that was restarted knows itself alone at first: for so long nobody leaves the flock on its word.
 const HOLD_MS = 30_000;
 
@@ -18,7 +21,7 @@ class Reeve {
   /** @param name What this process is called in its identity, and in an operator's rules. */
   constructor(socket, name) {
     const { crux } = load('crux/v1/reeve.proto');
-    Object.assign(this, { name, client: new crux.v1.Reeve(`unix:${socket}`, grpc.credentials.createInsecure()), members: new Set(), held: new Set(), generation: 0, listeners: [] });
+    Object.assign(this, { name, client: new crux.v1.Reeve(`unix:${socket}`, grpc.credentials.createInsecure(), CHANNEL), members: new Set(), held: new Set(), generation: 0, listeners: [] });
     this.known = new Promise((resolve) => {
       this.stopNodes = this.keep(() => this.client.watchNodes({}), (reply, isNewReeve) => {
         this.takeNodes(reply, isNewReeve);

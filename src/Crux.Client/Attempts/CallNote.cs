@@ -32,8 +32,8 @@ internal sealed class CallNote
     /// <summary>How the connection broke while the instance had the call; null where it did not.</summary>
     public Exception? Lost { get; set; }
 
-    /// <summary>Whether the last instance answered with its status and no message will come, as one does that refuses the call.</summary>
-    public bool IsStatusAlone { get; set; }
+    /// <summary>Whether the current attempt has received response headers. An answer that is only a status has none.</summary>
+    public bool HasHeaders { get; set; }
 
     /// <summary>The failure that this side made itself, complete as it is. What a service sends may look the same, and is about another hop.</summary>
     public RpcException? Said { get; private set; }

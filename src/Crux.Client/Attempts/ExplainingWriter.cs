@@ -27,5 +27,9 @@ internal sealed class ExplainingWriter<T>(IClientStreamWriter<T> inner, AttemptR
         {
             throw rules.Explain(failure);
         }
+        catch (Exception broken) when (broken is IOException or HttpRequestException)
+        {
+            throw rules.ExplainWrite(broken);
+        }
     }
 }

@@ -2,13 +2,13 @@ using Grpc.Core;
 
 namespace Crux.Client.Attempts;
 
-/// <summary>One server-streaming call as its caller sees it; repeated, where that does no harm, until the first message has come.</summary>
+/// <summary>One server-streaming call as its caller sees it; repeated, where that does no harm, until the first message has come or the caller has its headers.</summary>
 internal sealed class StreamAttempts<TResponse>(CallNote note, AttemptRules rules, Func<AsyncServerStreamingCall<TResponse>> start, CancellationToken cancelled)
     : IAsyncStreamReader<TResponse>, IDisposable
 {
     // Not linked to the caller's token: a link lasts as long as that token, and most callers never dispose a call.
     private readonly CancellationTokenSource _disposed = new();
-    private readonly TaskCompletionSource<Metadata> _headers = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CallHeaders _headers = new(note);
     private readonly CancellationTokenSource _unread = new();
     private AsyncServerStreamingCall<TResponse> _attempt = null!;
     private Task<bool>? _first;
@@ -27,10 +27,11 @@ internal sealed class StreamAttempts<TResponse>(CallNote note, AttemptRules rule
         _ = ShowHeadersAsync(_first);
         return new AsyncServerStreamingCall<TResponse>(
             this,
-            _headers.Task,
-            () => _failure?.Status ?? _attempt.GetStatus(),
-            () => _failure?.Trailers ?? _attempt.GetTrailers(),
-            Dispose);
+            _ => _headers.AskAsync(),
+            _ => _failure?.Status ?? _attempt.GetStatus(),
+            _ => _failure?.Trailers ?? _attempt.GetTrailers(),
+            _ => Dispose(),
+            this);
     }
 
     public async Task<bool> MoveNext(CancellationToken cancellationToken)
@@ -57,7 +58,7 @@ internal sealed class StreamAttempts<TResponse>(CallNote note, AttemptRules rule
                 _hasMessage |= hasNext;
                 return hasNext;
             }
-            catch (RpcException failure) when (!_hasMessage && !IsOver && !cancellationToken.IsCancellationRequested && rules.MayRepeat(failure))
+            catch (RpcException failure) when (!_hasMessage && !IsOver && !cancellationToken.IsCancellationRequested && rules.MayRepeat(failure) && _headers.TryDrop())
             {
                 _attempt.Dispose();
                 if (!await rules.IsPreparedAsync(failure, _disposed.Token, cancelled, cancellationToken))
@@ -76,17 +77,8 @@ internal sealed class StreamAttempts<TResponse>(CallNote note, AttemptRules rule
 
     private void Place()
     {
-        _attempt = AttemptsInterceptor.Flow(note, start);
-        _ = ShowHeadersAsync(_attempt);
-    }
-
-    // A stream may say nothing for long after its headers.
-    private async Task ShowHeadersAsync(AsyncServerStreamingCall<TResponse> attempt)
-    {
-        var headers = attempt.ResponseHeadersAsync;
-        await ((Task)headers).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (headers.IsCompletedSuccessfully && !note.IsStatusAlone && attempt == _attempt)
-            _headers.TrySetResult(await headers);
+        var attempt = _attempt = AttemptsInterceptor.Flow(note, start);
+        _headers.Follow(() => attempt.ResponseHeadersAsync);
     }
 
     private async Task ShowHeadersAsync(Task first)
@@ -94,8 +86,6 @@ internal sealed class StreamAttempts<TResponse>(CallNote note, AttemptRules rule
         await first.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var headers = _attempt.ResponseHeadersAsync;
         await ((Task)headers).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _headers.TrySetFromTask(headers);
-        // Observed: whoever doesn't ask for the headers must not be told that nobody did.
-        _ = _headers.Task.Exception;
+        _headers.Settle(headers);
     }
 }

@@ -9,7 +9,7 @@ internal sealed class UnaryAttempts<TResponse>(Route route, CallNote note, Attem
 {
     // Not linked to the caller's token: a link lasts as long as that token, and most callers never dispose a call.
     private readonly CancellationTokenSource _disposed = new();
-    private readonly TaskCompletionSource<Metadata> _headers = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CallHeaders _headers = new(note);
     private volatile AsyncUnaryCall<TResponse>? _attempt;
     private RpcException? _failure;
 
@@ -18,7 +18,13 @@ internal sealed class UnaryAttempts<TResponse>(Route route, CallNote note, Attem
     public AsyncUnaryCall<TResponse> Start()
     {
         var response = RunAsync();
-        return new AsyncUnaryCall<TResponse>(response, _headers.Task, GetStatus, GetTrailers, Dispose);
+        return new AsyncUnaryCall<TResponse>(
+            response,
+            static call => ((UnaryAttempts<TResponse>)call)._headers.AskAsync(),
+            static call => ((UnaryAttempts<TResponse>)call).GetStatus(),
+            static call => ((UnaryAttempts<TResponse>)call).GetTrailers(),
+            static call => ((UnaryAttempts<TResponse>)call).Dispose(),
+            this);
     }
 
     public void Dispose()
@@ -36,16 +42,19 @@ internal sealed class UnaryAttempts<TResponse>(Route route, CallNote note, Attem
             {
                 var attempt = start();
                 _attempt = attempt;
+                _headers.Follow(() => attempt.ResponseHeadersAsync);
                 if (_disposed.IsCancellationRequested)
                     attempt.Dispose();
                 try
                 {
                     var response = await attempt.ResponseAsync;
-                    _headers.TrySetResult(await attempt.ResponseHeadersAsync);
+                    var headers = attempt.ResponseHeadersAsync;
+                    await headers;
+                    _headers.Settle(headers);
                     ClientTelemetry.CountCall(route.Selector.Name, "ok");
                     return response;
                 }
-                catch (RpcException failure) when (!IsOver && rules.MayRepeat(failure))
+                catch (RpcException failure) when (!IsOver && rules.MayRepeat(failure) && _headers.TryDrop())
                 {
                     attempt.Dispose();
                     if (!await rules.IsPreparedAsync(failure, _disposed.Token, cancelled))
@@ -60,9 +69,7 @@ internal sealed class UnaryAttempts<TResponse>(Route route, CallNote note, Attem
         catch (Exception failure)
         {
             // A channel that is disposed throws something else than gRPC does; whoever waits for the headers learns of that too.
-            _headers.TrySetException(failure);
-            // Observed: whoever doesn't ask for the headers must not be told that nobody did.
-            _ = _headers.Task.Exception;
+            _headers.Settle(note.HasHeaders && _attempt?.ResponseHeadersAsync is { IsCompletedSuccessfully: true } received ? received : Task.FromException<Metadata>(failure));
             throw;
         }
     }

@@ -67,7 +67,7 @@ internal sealed record PeerStatement(
 
     private static (SignedStatement? Signed, IdentityStatement? Statement) Parse(X509Certificate2 certificate, out string problem)
     {
-        if (PinnedCertificate.StatementOf(certificate) is not { } bytes)
+        if ((PinnedCertificate.StatementOf(certificate) ?? PortableCertificate.StatementOf(certificate)) is not { } bytes)
         {
             problem = "its certificate carries no statement by a node";
             return default;

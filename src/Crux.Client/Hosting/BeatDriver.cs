@@ -12,13 +12,19 @@ namespace Crux.Client.Hosting;
 /// <param name="reporter">What the node says of it goes there.</param>
 internal sealed class BeatDriver(ReeveLink link, Task ready, ServiceReporter reporter)
 {
+    private const string NoAnswerYet = "the node has not answered yet";
+
+    /// <summary>After this time, a missing first answer counts as a problem.</summary>
+    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(30);
+
+    private readonly long _start = link.Time.GetTimestamp();
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource _farewell = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private BeatRequest? _newest;
     private long _newestAt;
     private int _version;
-    private string? _problem = "the node has not answered yet";
+    private string? _problem = NoAnswerYet;
     // The node answers, and refuses some of the points: it is still told when the others leave.
     private bool _isRefused;
 
@@ -31,6 +37,9 @@ internal sealed class BeatDriver(ReeveLink link, Task ready, ServiceReporter rep
                 return _problem;
         }
     }
+
+    /// <summary>Whether the first registration is under way and nothing has gone wrong.</summary>
+    public bool IsStarting => Problem == NoAnswerYet && link.Time.GetElapsedTime(_start) < StartLimit;
 
     /// <summary>Names the flock once the node has.</summary>
     public string FlockId { get; private set; } = "";

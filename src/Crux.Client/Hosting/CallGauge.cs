@@ -6,6 +6,8 @@ internal sealed class CallGauge(TimeProvider time)
     private int _inFlight;
     private long _lastEnd = time.GetTimestamp();
 
+    public TimeProvider Time => time;
+
     public int InFlight => Volatile.Read(ref _inFlight);
 
     /// <summary>Time since the last call ended; zero while one is being served.</summary>

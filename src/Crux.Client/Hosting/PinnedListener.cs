@@ -83,16 +83,16 @@ internal sealed class PinnedListener : IDisposable
     {
         await _process.Nodes.MeetAsync(context.Connection.RemoteEndPoint, context.CancellationToken);
         context.Connection.Features.Get<MeteredHandshake>()?.ThrowIfOverdrawn();
-        return Options();
+        return Options(isPortable: PortableCertificate.ServerName.Equals(context.ClientHelloInfo.ServerName, StringComparison.OrdinalIgnoreCase));
     }
 
-    private SslServerAuthenticationOptions Options()
+    private SslServerAuthenticationOptions Options(bool isPortable)
     {
         var certificate = Keys.Current.Certificate;
         var handshake = _handshake;
         if (handshake is null || handshake.Certificate != certificate)
-            _handshake = handshake = new(certificate, PinnedCertificate.ServerOptions(certificate, Accepts));
-        return handshake.Options;
+            _handshake = handshake = new(certificate, PinnedCertificate.ServerOptions(certificate, Accepts), new(() => PinnedCertificate.ServerOptions(PortableCertificate.From(certificate), Accepts)));
+        return isPortable ? handshake.Portable.Value : handshake.Options;
     }
 
     private bool Accepts(X509Certificate2 shown)
@@ -116,5 +116,5 @@ internal sealed class PinnedListener : IDisposable
 
     private void EndDropped() => _connections.Renew(caller => !Keys.Accepts(caller.Destination.Span));
 
-    private sealed record Handshake(X509Certificate2 Certificate, SslServerAuthenticationOptions Options);
+    private sealed record Handshake(X509Certificate2 Certificate, SslServerAuthenticationOptions Options, Lazy<SslServerAuthenticationOptions> Portable);
 }

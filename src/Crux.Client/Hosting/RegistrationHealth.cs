@@ -6,5 +6,5 @@ namespace Crux.Client.Hosting;
 internal sealed class RegistrationHealth(ServiceRun run) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(run.Problem is { } problem ? HealthCheckResult.Degraded($"Not registered: {problem}.") : HealthCheckResult.Healthy());
+        Task.FromResult(!run.IsStarting && run.Problem is { } problem ? HealthCheckResult.Degraded($"Not registered: {problem}.") : HealthCheckResult.Healthy());
 }

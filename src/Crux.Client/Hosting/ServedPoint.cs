@@ -29,6 +29,7 @@ internal sealed class ServedPoint : IServicePoint
         Func<ServedPoint, Task> leave)
     {
         (_app, Listener, _calls, _options, _owner, _run, _leave, Address) = (app, listener, calls, options, owner, run, leave, listener.Address);
+        State = app.Services.GetRequiredService<ServingState>();
         _stop = new CancellationTokenSource();
         _following = Task.Run(() => gate.RunAsync(_stop.Token));
     }
@@ -37,9 +38,11 @@ internal sealed class ServedPoint : IServicePoint
 
     public PinnedListener Listener { get; }
 
+    public ServingState State { get; }
+
     public static async Task<ServedPoint> StartAsync<TService>(
         TService service, InstanceName instance, NetAddress bind, CruxProcess process, CruxServiceOptions options, ILoggerFactory logging,
-        IQuittable owner, Func<NetAddress, PointRun?> run, Func<ServedPoint, Task> leave, CancellationToken cancellationToken)
+        IQuittable owner, Func<NetAddress, PointRun?> run, Func<ServedPoint, Task> leave, Action<WebApplicationBuilder>? configure, CancellationToken cancellationToken)
         where TService : class
     {
         var calls = new CallGauge(process.Link.Time);
@@ -53,12 +56,12 @@ internal sealed class ServedPoint : IServicePoint
         builder.Services.Replace(ServiceDescriptor.Singleton<IHostLifetime, NoSignals>());
         builder.Services.AddSingleton(logging);
         builder.Services.AddRoutingCore();
-        // One for all calls: gRPC would make one for each.
-        builder.Services.AddSingleton<HopInterceptor>();
-        builder.Services.AddGrpc(options => options.Interceptors.Add<HopInterceptor>());
+        ServicePipeline.AddServices(builder.Services);
+        builder.Services.AddGrpc(grpc => grpc.MaxReceiveMessageSize = options.MaxMessageBytes ?? grpc.MaxReceiveMessageSize);
         builder.Services.AddGrpcHealthChecks().AddCheck("serving", () => HealthCheckResult.Healthy());
         builder.Services.AddSingleton(service);
         builder.Services.AddSingleton(owner);
+        configure?.Invoke(builder);
         var app = builder.Build();
         ServicePipeline.Use(app, calls, gate);
         ServicePipeline.Map<TService>(app, instance);
@@ -80,10 +83,13 @@ internal sealed class ServedPoint : IServicePoint
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
             return;
+        State.BeginDrain();
         _run(Address)?.BeginDrain();
-        await _calls.DrainAsync(_options.DrainQuiet, _owner.Grace ?? _options.DrainGrace, CancellationToken.None);
+        var (start, grace) = (_calls.Time.GetTimestamp(), _owner.Grace ?? _options.DrainGrace);
+        await _calls.DrainAsync(_options.DrainQuiet, grace, CancellationToken.None);
         // While it still has its address: the next one there is another.
         await _leave(this);
+        await State.EndStreamsAsync(grace - _calls.Time.GetElapsedTime(start), CancellationToken.None);
         await _app.StopAsync();
         await _app.DisposeAsync();
         await _stop.CancelAsync();

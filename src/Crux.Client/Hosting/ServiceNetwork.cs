@@ -4,6 +4,7 @@ using Crux.Client.Connect;
 using Crux.Client.Selection;
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging;
 
 namespace Crux.Client.Hosting;
@@ -51,7 +52,7 @@ internal sealed class ServiceNetwork(
         // Who this is and where: known at once where a reeve answers, and not waited for where none does.
         _ = process.Client(Name);
         var carrying = CarryAsync(beats.Reader);
-        using var draining = quit.Token.Register(() => Array.ForEach([.. _runs.Values], run => run.BeginDrain()));
+        using var draining = quit.Token.Register(BeginDrain);
         try
         {
             await service(quit.Token, beats.Writer, this);
@@ -65,9 +66,12 @@ internal sealed class ServiceNetwork(
         }
     }
 
-    public async Task<IServicePoint> ServeAsync<TService>(TService service, CancellationToken cancellationToken) where TService : class
+    public Task<IServicePoint> ServeAsync<TService>(TService service, CancellationToken cancellationToken) where TService : class =>
+        StartAsync(service, configure: null, cancellationToken);
+
+    public async Task<IServicePoint> StartAsync<TService>(TService service, Action<WebApplicationBuilder>? configure, CancellationToken cancellationToken) where TService : class
     {
-        var point = await ServedPoint.StartAsync(service, instance, Bound, process, options, logging, this, address => _runs.GetValueOrDefault(address), LeaveAsync, cancellationToken);
+        var point = await ServedPoint.StartAsync(service, instance, Bound, process, options, logging, this, address => _runs.GetValueOrDefault(address), LeaveAsync, configure, cancellationToken);
         _served[point.Address] = point;
         return point;
     }
@@ -98,6 +102,20 @@ internal sealed class ServiceNetwork(
         _stop.Dispose();
     }
 
+    private void BeginDrain()
+    {
+        foreach (var point in _served.Values)
+            point.State.BeginDrain();
+        foreach (var run in _runs.Values)
+            run.BeginDrain();
+    }
+
+    private void Publish(ServedPoint point, Heartbeat[] beats)
+    {
+        point.State.Report(beats[^1].Status);
+        RunOf(point).Publish(beats);
+    }
+
     private async Task LeaveAsync(ServedPoint point)
     {
         if (_runs.TryGetValue(point.Address, out var run))
@@ -117,7 +135,7 @@ internal sealed class ServiceNetwork(
             foreach (var together in beat.Where(IsOwn).GroupBy(PointOf))
             {
                 if (together.Key is { } point)
-                    RunOf(point).Publish([.. together]);
+                    Publish(point, [.. together]);
                 else
                     _reporter.Refused($"a heartbeat is for {together.First().Address?.ToString() ?? "no address"}, where nothing is served: serve first, and take the address of what ServeAsync returns");
             }

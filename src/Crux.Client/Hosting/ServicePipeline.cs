@@ -1,6 +1,8 @@
 using Grpc.AspNetCore.Server;
+using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -9,6 +11,21 @@ namespace Crux.Client.Hosting;
 /// <summary>What happens to a request before it reaches a service, and how services are mapped so that only Crux's listener reaches them.</summary>
 internal static class ServicePipeline
 {
+    private const long KestrelBodyBytes = 30_000_000;
+
+    /// <summary>Adds gRPC with Crux's interceptors. They are singletons, because gRPC would otherwise make them for each call.</summary>
+    public static void AddServices(IServiceCollection services)
+    {
+        services.AddSingleton<ServingState>().AddSingleton<StopInterceptor>().AddSingleton<HealthInterceptor>().AddSingleton<HopInterceptor>();
+        services.AddGrpc(options =>
+        {
+            // Outside the HopInterceptor, which would remove its trailers.
+            options.Interceptors.Add<StopInterceptor>();
+            options.Interceptors.Add<HealthInterceptor>();
+            options.Interceptors.Add<HopInterceptor>();
+        });
+    }
+
     /// <summary>Answers warm-up requests, counts calls, routes them, and lets through to the application what its caller may call; asking after a service's health or telling it to quit is not counted.</summary>
     public static void Use(IApplicationBuilder app, CallGauge gauge, CallGate gate)
     {
@@ -26,6 +43,10 @@ internal static class ServicePipeline
         // Before the application's own routes: whoever maps them, they are on the flock's listener.
         app.Use(next => context => context.Features.Get<PeerConnection>() is { } peer
             ? gate.ServeAsync(context, peer, methods.Find(context), next)
+            : next(context));
+        var state = app.ApplicationServices.GetRequiredService<ServingState>();
+        app.Use(next => context => context.Features.Get<PeerConnection>() is not null && context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is { } grpc
+            ? ServeGrpcAsync(next, context, grpc.Method.Type, state)
             : next(context));
     }
 
@@ -65,6 +86,34 @@ internal static class ServicePipeline
                 throw new InvalidOperationException(
                     $"{served[method.FullName]} and {instance} both serve {method.ServiceName}, and one application can serve it only once: take away one of the two AddCruxService, or run it in a process of its own.");
             }
+        }
+    }
+
+    private static Task ServeGrpcAsync(RequestDelegate next, HttpContext context, MethodType type, ServingState state)
+    {
+        // gRPC's limit on a message applies instead: Kestrel's default would silently cap it.
+        if (context.Request.ContentType is "application/grpc" or "application/grpc+proto" && context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false, MaxRequestBodySize: KestrelBodyBytes } limit)
+            limit.MaxRequestBodySize = null;
+        return type == MethodType.Unary ? next(context) : ServeStreamAsync(next, context, state);
+    }
+
+    // Interrupts the handler without resetting the stream, so that a status can still be sent.
+    private static async Task ServeStreamAsync(RequestDelegate next, HttpContext context, ServingState state)
+    {
+        var (aborted, ending) = (context.RequestAborted, state.Ending);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(aborted, ending);
+        var body = context.Request.BodyReader;
+        await using var reading = ending.IsCancellationRequested ? default : ending.Register(body.CancelPendingRead);
+        context.RequestAborted = either.Token;
+        state.CountStream(1);
+        try
+        {
+            await next(context);
+        }
+        finally
+        {
+            state.CountStream(-1);
+            context.RequestAborted = aborted;
         }
     }
 

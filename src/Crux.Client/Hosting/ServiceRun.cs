@@ -27,6 +27,7 @@ internal sealed class ServiceRun : IHostedLifecycleService, IQuittable, IDisposa
     private readonly IHostApplicationLifetime _lifetime;
     private readonly ServiceReporter _reporter;
     private readonly List<InstanceName> _instances;
+    private readonly ServingState _state;
     private readonly HealthProbe _probe;
     private readonly BeatDriver _beats;
     private readonly CancellationTokenSource _stop = new();
@@ -39,12 +40,13 @@ internal sealed class ServiceRun : IHostedLifecycleService, IQuittable, IDisposa
 
     public ServiceRun(
         IOptions<CruxServiceOptions> options, ProcessLease lease, IEnumerable<ServicePoint> points, HealthCheckService checks,
-        IHostApplicationLifetime lifetime, IOptions<HostOptions> host, ILogger<ServiceRun> logger)
+        IHostApplicationLifetime lifetime, IOptions<HostOptions> host, ServingState state, ILogger<ServiceRun> logger)
     {
         _options = options.Value;
         _host = host.Value;
         _process = lease.Process;
         _lifetime = lifetime;
+        _state = state;
         // Several services may share a name: they are one point.
         _instances = [.. points.Select(point => point.Instance).Distinct()];
         _process.ServedName ??= _instances[0].ToString();
@@ -69,6 +71,9 @@ internal sealed class ServiceRun : IHostedLifecycleService, IQuittable, IDisposa
     /// <summary>Why the flock doesn't know of this process; null where it does.</summary>
     public string? Problem => _beats.Problem;
 
+    /// <summary>Whether the node's first answer is still to be expected.</summary>
+    public bool IsStarting => _beats.IsStarting;
+
     public ByteString? Node => Listener.Keys.Node?.NodeId;
 
     public TimeSpan? Grace { get; private set; }
@@ -91,7 +96,7 @@ internal sealed class ServiceRun : IHostedLifecycleService, IQuittable, IDisposa
         if (Listener is { IsMeant: true, Address.Port: 0 })
         {
             throw new InvalidOperationException(
-                "Kestrel did not open the flock's listener, because of the setting PreferHostingUrls: remove it, and add the application's own address with builder.WebHost.ConfigureKestrel(kestrel => kestrel.ListenAnyIP(8080)).");
+                "Kestrel did not open the flock's listener, because of the setting PreferHostingUrls: remove it, and add the application's own address with builder.WebHost.ConfigureKestrel(kestrel => kestrel.ListenAnyIP(8080, listen => listen.Protocols = HttpProtocols.Http1)).");
         }
         if (!Listener.IsMeant)
             _reporter.NotListening();
@@ -128,9 +133,11 @@ internal sealed class ServiceRun : IHostedLifecycleService, IQuittable, IDisposa
         }
         using var activity = ServiceTelemetry.Source.StartActivity("crux.drain");
         BeginDrain();
-        await Calls.DrainAsync(_options.DrainQuiet, Grace ?? _options.DrainGrace, cancellationToken);
+        var (start, grace) = (_process.Link.Time.GetTimestamp(), Grace ?? _options.DrainGrace);
+        await Calls.DrainAsync(_options.DrainQuiet, grace, cancellationToken);
         _reporter.Drained(Calls.InFlight);
         await _beats.SayGoodbyeAsync(_options.ReconnectPause * 5);
+        await _state.EndStreamsAsync(grace - _process.Link.Time.GetElapsedTime(start), cancellationToken);
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -164,6 +171,7 @@ internal sealed class ServiceRun : IHostedLifecycleService, IQuittable, IDisposa
         if (_isDraining)
             return;
         _isDraining = true;
+        _state.BeginDrain();
         _reporter.Draining(Calls.InFlight);
         Publish(Status.Draining, "asked to quit");
     }

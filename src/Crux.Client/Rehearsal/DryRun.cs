@@ -80,7 +80,7 @@ internal static class DryRun
         var options = new CruxServiceOptions { Socket = stage.Socket, HoldPeriod = TimeSpan.Zero, KeyOverlap = TimeSpan.Zero, DrainQuiet = TimeSpan.Zero, DrainGrace = TimeSpan.Zero };
         await using var lease = new ProcessLease(CruxProcess.Lease(stage.Socket, options.ReconnectPause, options.HoldPeriod));
         await using var served = await ServedPoint.StartAsync(
-            stage.Reeve, Instance, NetAddress.V4(Loopback, 0), lease.Process, options, NullLoggerFactory.Instance, new Deaf(), _ => null, _ => Task.CompletedTask, stop);
+            stage.Reeve, Instance, NetAddress.V4(Loopback, 0), lease.Process, options, NullLoggerFactory.Instance, new Deaf(), _ => null, _ => Task.CompletedTask, configure: null, stop);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var keys = served.Listener.Keys;
         var vouching = keys.RunAsync(served.Address.ToString(), over.Token);

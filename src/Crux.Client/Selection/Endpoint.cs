@@ -12,7 +12,7 @@ namespace Crux.Client.Selection;
 /// </summary>
 internal sealed class Endpoint : IDisposable
 {
-    /// <summary>Asked for to warm a connection; any answer will do.</summary>
+    /// <summary>Asked for to warm a connection; any answer will do. A server that answers 204 also allows frequent pings.</summary>
     public const string WarmPath = "/crux/warm";
 
     /// <summary>Paths whose address here is kept: a method has one, and putting it together costs more than placing the call. Of more it is made each time.</summary>
@@ -43,6 +43,7 @@ internal sealed class Endpoint : IDisposable
     private int _outstanding;
     private int _state;
     private volatile bool _isCut;
+    private bool _isStock;
 
     /// <param name="offering">The instance.</param>
     /// <param name="key">Makes the key to call it with, or finds the one that there is.</param>
@@ -248,7 +249,7 @@ internal sealed class Endpoint : IDisposable
         try
         {
             Key = await _key().WaitAsync(stop);
-            _invoker = _wire.CreateInvoker(Key.Certificate);
+            _invoker = _wire.CreateInvoker(Key.Certificate, _isStock);
             return true;
         }
         catch (Exception exception) when (exception is RpcException or IOException or InvalidOperationException)
@@ -265,16 +266,25 @@ internal sealed class Endpoint : IDisposable
         limit.CancelAfter(_options.ConnectTimeout);
         Volatile.Write(ref _lost, new(TaskCreationOptions.RunContinuationsAsynchronously));
         var handshakes = _wire.Handshakes;
+        bool isStock;
         try
         {
             using var request = WarmRequest();
             using var response = await _invoker!.SendAsync(request, limit.Token);
+            isStock = response.StatusCode != HttpStatusCode.NoContent;
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException or OperationCanceledException or ObjectDisposedException)
         {
             stop.ThrowIfCancellationRequested();
             Fall(Faults.DescribeFirst(exception, _options.ConnectTimeout, isKeyShown: _wire.Handshakes > handshakes));
             return false;
+        }
+        if (isStock && !_isStock)
+        {
+            // A handler's pings can't be changed, so this takes a new one.
+            _isStock = true;
+            Interlocked.Exchange(ref _invoker, _wire.CreateInvoker(Key!.Certificate, _isStock)).Dispose();
+            return await TryWarmAsync(stop);
         }
         _survival.Answered();
         if (!TryMove(EndpointState.Ready))

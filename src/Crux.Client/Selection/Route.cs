@@ -65,6 +65,8 @@ internal sealed class Route : IAsyncDisposable
 
     public CruxClientOptions Options { get; }
 
+    public RetryBudget Retries { get; } = new(TimeProvider.System);
+
     /// <summary>The instances that calls go to at this moment.</summary>
     public IReadOnlyList<Endpoint> Ready => _ready;
 

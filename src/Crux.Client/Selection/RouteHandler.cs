@@ -17,6 +17,8 @@ internal sealed class RouteHandler(Route route) : HttpMessageHandler
     {
         var note = CallNote.Current ?? new CallNote { WaitLimit = route.Options.DefaultDeadline };
         var told = TraceHeadersOf(request);
+        var once = note.IsRequestStream && request.Content is { } content ? new OnceContent(content) : null;
+        request.Content = once ?? request.Content;
         while (true)
         {
             var endpoint = await route.PickAsync(note, cancellationToken);
@@ -26,7 +28,7 @@ internal sealed class RouteHandler(Route route) : HttpMessageHandler
             {
                 return await AttemptAsync(endpoint, note, request, cancellationToken);
             }
-            catch (Exception exception) when (!cancellationToken.IsCancellationRequested && Faults.MayResend(exception, note.IsRequestStream))
+            catch (Exception exception) when (!cancellationToken.IsCancellationRequested && once is not { IsStarted: true } && Faults.MayResend(exception, note.IsRequestStream))
             {
                 var problem = endpoint.Describe(exception);
                 endpoint.ReportUnreachable(problem);
@@ -73,7 +75,7 @@ internal sealed class RouteHandler(Route route) : HttpMessageHandler
         try
         {
             var response = await endpoint.SendAsync(request, note, cancellationToken);
-            note.IsStatusAlone = response.Headers.NonValidated.Contains("grpc-status");
+            note.HasHeaders = response.StatusCode == HttpStatusCode.OK && !response.Headers.NonValidated.Contains("grpc-status");
             ClientTelemetry.CountAttempt(route.Selector.Name, response.StatusCode == HttpStatusCode.OK ? "answered" : "refused");
             return response;
         }

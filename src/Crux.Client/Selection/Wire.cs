@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Crux.Client.Connect;
 
@@ -10,6 +11,9 @@ namespace Crux.Client.Selection;
 /// <param name="closed">Called when the last of its sockets is closed, by whichever side.</param>
 internal sealed class Wire(NetAddress target, PeerCheck check, CruxClientOptions options, Surroundings surroundings, Action closed) : IDisposable
 {
+    /// <summary>By default, gRPC servers allow one ping in 5 minutes, and only during calls (gRFC A8).</summary>
+    private static readonly TimeSpan StockPingDelay = TimeSpan.FromMinutes(6);
+
     private readonly CancellationTokenSource _cut = new();
     private readonly Lock _lock = new();
     private readonly HashSet<LiveStream> _streams = [];
@@ -29,15 +33,16 @@ internal sealed class Wire(NetAddress target, PeerCheck check, CruxClientOptions
     }
 
     /// <param name="own">What this process shows.</param>
-    public HttpMessageInvoker CreateInvoker(X509Certificate2 own) => new(new SocketsHttpHandler
+    /// <param name="isStock">Whether the instance is a stock gRPC server, which closes a connection that is pinged often.</param>
+    public HttpMessageInvoker CreateInvoker(X509Certificate2 own, bool isStock) => new(new SocketsHttpHandler
     {
         ConnectCallback = ConnectAsync,
         ConnectTimeout = options.ConnectTimeout,
-        SslOptions = PinnedCertificate.ClientOptions(own, Accepts),
+        SslOptions = TlsOptions(own),
         EnableMultipleHttp2Connections = true,
-        KeepAlivePingDelay = options.KeepAliveDelay,
+        KeepAlivePingDelay = isStock && options.KeepAliveDelay < StockPingDelay ? StockPingDelay : options.KeepAliveDelay,
         KeepAlivePingTimeout = options.KeepAliveTimeout,
-        KeepAlivePingPolicy = HttpKeepAlivePingPolicy.Always,
+        KeepAlivePingPolicy = isStock ? HttpKeepAlivePingPolicy.WithActiveRequests : HttpKeepAlivePingPolicy.Always,
         PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
         PooledConnectionLifetime = Timeout.InfiniteTimeSpan,
         UseProxy = false,
@@ -59,6 +64,17 @@ internal sealed class Wire(NetAddress target, PeerCheck check, CruxClientOptions
     {
         _cut.Cancel();
         Cut();
+    }
+
+    private SslClientAuthenticationOptions TlsOptions(X509Certificate2 own)
+    {
+        var portable = new Lazy<X509Certificate2>(() => PortableCertificate.From(own));
+        var tls = PinnedCertificate.ClientOptions(own, Accepts);
+        tls.ClientCertificateContext = null;
+        // The server gets the form that it shows itself. The callback runs once before its certificate is known, and again after.
+        tls.LocalCertificateSelectionCallback = (_, _, _, shown, _) =>
+            shown is X509Certificate2 server ? (PortableCertificate.StatementOf(server) is null ? own : portable.Value) : null;
+        return tls;
     }
 
     private bool Accepts(X509Certificate2 shown)

@@ -18,7 +18,7 @@ public sealed class TimeSpanRangeTests
     {
         var options = new CruxServiceOptions { HeartbeatPeriod = TimeSpan.Zero };
         var problem = Assert.Throws<ValidationException>(() => Validator.ValidateObject(options, new ValidationContext(options), validateAllProperties: true));
-        Assert.Contains("Crux:HeartbeatPeriod must be from 00:00:00.050 to 00:10:00.", problem.Message, StringComparison.Ordinal);
+        Assert.Contains("Crux:HeartbeatPeriod must be from 50ms to 10m.", problem.Message, StringComparison.Ordinal);
         Assert.Equal("Nap must be from 00:00:01 to 01:00:00.", new TimeSpanRangeAttribute("00:00:01", "01:00:00").FormatErrorMessage("Nap"));
     }
 }
