@@ -30,6 +30,7 @@ internal sealed class ElectionDesk
     private readonly FencedElection _election;
     private readonly Founding _founding;
     private readonly VoterWatch _watch;
+    private readonly VoterInquiry _inquiry;
     private readonly Retirement _retirement;
     private ulong _asked;
     private Instant _reviewDue;
@@ -41,6 +42,7 @@ internal sealed class ElectionDesk
         _election = new FencedElection(state.Id, ElectionMemory.Of(state.Memory), new SeededRandom(state.Random.NextUInt64()), state.Now);
         Roll = new VoterRoll(state);
         (_founding, _watch) = (new Founding(state, leadership, _election, Roll), new VoterWatch(state, Roll.Places));
+        _inquiry = new VoterInquiry(state, _election);
         _retirement = new Retirement(state, _election, Roll);
         leadership.Recall(_election.LastTerm);
         leadership.Grace = IsHeld && _election.Memory.IsBorn ? VotersFirst : TimeSpan.Zero;
@@ -59,7 +61,7 @@ internal sealed class ElectionDesk
 
     /// <summary>How the election stands at this node.</summary>
     public ElectionReport Report => new(
-        _election.Memory.Lineage, _election.Memory.IsBorn, _election.Memory.Term, _election.Mandate?.Term ?? 0, LeaseUntil, _watch.Report(_election.Memory.Set))
+        _election.Memory.Lineage, _election.Memory.IsBorn, _election.Memory.Term, _election.Mandate?.Term ?? 0, LeaseUntil, _watch.Report(_election.Memory.Set, _inquiry.Newer))
     {
         UnledSince = _election.Memory.IsBorn ? _watch.UnledSince : null,
         ReluctantUntil = _election.ReluctantUntil,
@@ -109,6 +111,7 @@ internal sealed class ElectionDesk
             return true;
         var voter = new Voter(blob.Id, sender.Address);
         _election.Receive(_state.Now, voter, message);
+        _inquiry.Hear(message);
         if (message.Kind == ElectionMessageKind.Support && message.Has(ElectionFlags.Leaves) && IsFenced)
             Release(voter);
         Drain();
@@ -145,6 +148,7 @@ internal sealed class ElectionDesk
             _reviewDue = _state.Now;
         if (IsFenced && _state.Now >= _reviewDue)
             Review();
+        _inquiry.Tick(_watch.UnledSince);
         Drain();
         Claim();
         LetOneLeadProvisionally();

@@ -30,9 +30,11 @@ internal sealed class VoterWatch(FlockState state, Whereabouts places)
     }
 
     /// <summary>The voters of a set, or those that the last leader named where this node is none of them.</summary>
-    public ImmutableArray<VoterReport> Report(VoterSet own)
+    /// <param name="own">The set on this node's disk.</param>
+    /// <param name="newer">A newer set that another node holds while nobody is elected; it takes precedence.</param>
+    public ImmutableArray<VoterReport> Report(VoterSet own, VoterSet? newer)
     {
-        var voters = own.Contains(state.Id) || _voters.IsEmpty ? own.Voters : _voters;
+        var voters = newer?.Voters ?? (own.Contains(state.Id) || _voters.IsEmpty ? own.Voters : _voters);
         Name(voters);
         return [.. voters.Select(voter => new VoterReport(voter.Id, _names.GetValueOrDefault(voter.Id, voter.Id.Brief), voter.Address, PresenceOf(voter)))];
     }

@@ -140,7 +140,7 @@ public sealed class RefoundingStories
         Assert.True(flock.RunUntil(() => VoterStories.LeaderOf(flock) is not null, TimeSpan.FromSeconds(1)), VoterStories.Describe(flock));
     }
 
-    private static void Refound(TestFlock flock, TestNode at)
+    internal static void Refound(TestFlock flock, TestNode at)
     {
         var (terms, problem) = at.Machine.PlanRefounding(flock.Now);
         Assert.Null(problem);

@@ -212,7 +212,9 @@ internal sealed class Elector(FencedElection election, Candidacy candidacy, Node
         var flags = (asked.Flags & (ElectionFlags.Pre | ElectionFlags.Founding)) | (grants ? ElectionFlags.Granted : 0) | (election.Memory.IsBorn ? ElectionFlags.Born : 0);
         if (election.Memory.Lineage == 0)
             return;
-        var reply = election.Compose(ElectionMessageKind.Vote, flags, asked.Sequence, to.Id, VoterSet.None with { Stamp = election.Memory.Set.Stamp });
+        // A candidate with an older set can never win. It learns the newer voters so that it can tell its operator who is missing.
+        var set = election.Memory.Set;
+        var reply = election.Compose(ElectionMessageKind.Vote, flags, asked.Sequence, to.Id, !grants && set.Stamp.CompareTo(asked.Set.Stamp) > 0 ? set : set with { Voters = [] });
         if (grants && !asked.Has(ElectionFlags.Pre))
             election.Hold(to, reply);
         else
