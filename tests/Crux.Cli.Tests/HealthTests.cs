@@ -6,6 +6,10 @@ namespace Crux.Cli.Tests;
 public sealed class HealthTests
 {
     [Fact]
+    public void An_orderly_stop_costs_no_availability() =>
+        Assert.Equal(1, Cli.Text.HealthWords.Available(new() { UpMs = 35_000, DrainingMs = 10_000, LeftMs = 60_000 }));
+
+    [Fact]
     public async Task Places_come_with_a_timeline_and_with_what_happened()
     {
         await using var node = await StaticNode.StartAsync();

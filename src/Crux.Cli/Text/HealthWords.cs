@@ -27,7 +27,8 @@ internal static class HealthWords
     /// <summary>The part of the time that it was up, of the time in which it was missed when it was not; null where there was none.</summary>
     public static double? Available(HealthTally tally)
     {
-        var expected = tally.UpMs + tally.DrainingMs + tally.DownMs + tally.UnknownMs;
+        // Draining is part of an orderly stop, so it counts no more than the time after it.
+        var expected = tally.UpMs + tally.DownMs + tally.UnknownMs;
         return expected == 0 ? null : (double)tally.UpMs / expected;
     }
 }

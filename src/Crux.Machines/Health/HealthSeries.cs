@@ -98,6 +98,15 @@ internal sealed class HealthSeries(HealthSubject subject, string nodeName)
         return 1;
     }
 
+    /// <summary>Moves all its times by the same amount.</summary>
+    public void Shift(long ms)
+    {
+        for (var i = 0; i < _changes.Count; i++)
+            _changes[i] = _changes[i] with { AtUnixMs = _changes[i].AtUnixMs + ms };
+        if (_rolled is { } rolled)
+            _rolled = rolled with { FromUnixMs = rolled.FromUnixMs + ms, UntilUnixMs = rolled.UntilUnixMs + ms };
+    }
+
     public HealthHistory Export() => new(subject, NodeName, [.. _points], IsOutOfSight, _rolled, [.. _changes]);
 
     /// <summary>Begins with what another record holds, rolled up where that is more than a history may have.</summary>

@@ -212,6 +212,18 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
         return true;
     }
 
+    /// <summary>The wall clock was stepped by <paramref name="stepMs"/>: moves the history with it, so that durations stay as they were. The book is a new edition.</summary>
+    /// <remarks>A history that ends after <paramref name="formerNowUnixMs"/> was dated by another clock, and is not moved.</remarks>
+    public void Shift(long formerNowUnixMs, long stepMs, ulong edition)
+    {
+        foreach (var series in _series.Values.Where(series => series.Last.AtUnixMs <= formerNowUnixMs))
+            series.Shift(stepMs);
+        // Never later: a follower would put its own, unmoved copy in front.
+        if (stepMs < 0 && SinceUnixMs <= formerNowUnixMs)
+            SinceUnixMs += stepMs;
+        (Edition, _former) = (edition, null);
+    }
+
     /// <summary>Drops what is too old to be told.</summary>
     public void Forget(long nowUnixMs)
     {

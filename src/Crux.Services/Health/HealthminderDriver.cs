@@ -26,6 +26,9 @@ public sealed class HealthminderDriver : IAsyncDisposable
     /// <summary>Time between two looks for what is too old to be told.</summary>
     public static readonly TimeSpan ForgetPeriod = TimeSpan.FromMinutes(10);
 
+    /// <summary>A smaller step of the wall clock is ignored.</summary>
+    private const long SmallestStepMs = 1000;
+
     private readonly HealthminderMachine _machine;
     private readonly List<HealthRecord> _records = [];
     private readonly List<Channel<HealthRecord>> _followers = [];
@@ -42,6 +45,7 @@ public sealed class HealthminderDriver : IAsyncDisposable
     private Instant _forgetDue, _missDue = Instant.Never;
     private volatile bool _leads, _follows;
     private (Instant At, long UnixMs)? _apart;
+    private (Instant At, long UnixMs) _dated;
     private TaskCompletionSource _led = NotYet();
 
     /// <summary>A healthminder for the node that <paramref name="view"/> calls its own.</summary>
@@ -82,7 +86,13 @@ public sealed class HealthminderDriver : IAsyncDisposable
 
     /// <summary>What a window of the past looked like as this node has it, since when it has it, and whether it leads.</summary>
     public Task<(IReadOnlyList<HealthLine> Lines, long SinceUnixMs, bool Leads)> ReportAsync(HealthQuestion question, CancellationToken cancellationToken) =>
-        _loop.AskAsync<(IReadOnlyList<HealthLine>, long, bool)>(_ => (_machine.Report(question), _machine.SinceUnixMs, _leads), cancellationToken);
+        _loop.AskAsync<(IReadOnlyList<HealthLine>, long, bool)>(
+            _ =>
+            {
+                FollowClock();
+                return (_machine.Report(question), _machine.SinceUnixMs, _leads);
+            },
+            cancellationToken);
 
     /// <summary>Ends the loop and every stream.</summary>
     public async ValueTask DisposeAsync()
@@ -113,10 +123,13 @@ public sealed class HealthminderDriver : IAsyncDisposable
     /// <summary>This node's steward begins to lead, or takes in, or has heard everybody; false where the loop is too busy to take it.</summary>
     internal bool TryHear(IReadOnlyList<RegistryNews> news, RegistryState? state)
     {
-        var at = NowUnixMs;
+        var (heardAt, heardUnixMs) = (_clock.Now(), NowUnixMs);
         return _loop.TryPost(_ => Step(() =>
         {
             Lead();
+            // The wall clock may have been stepped while this waited in the queue.
+            var byNow = NowUnixMs - (long)(_clock.Now() - heardAt).TotalMilliseconds;
+            var at = Math.Abs(byNow - heardUnixMs) < SmallestStepMs ? heardUnixMs : byNow;
             foreach (var one in news)
                 _machine.Hear(at, one, _records);
             if (state is not null)
@@ -265,7 +278,7 @@ public sealed class HealthminderDriver : IAsyncDisposable
         // Cut off for longer than any change of leaders takes, it missed what others recorded: their books come before what it remembers.
         if (_apart is { } apart && _clock.Now() - apart.At > ComeBackLimit)
             _machine.Remember(apart.UnixMs);
-        (_leads, _apart) = (true, null);
+        (_leads, _apart, _dated) = (true, null, (_clock.Now(), NowUnixMs));
         _led.TrySetResult();
         _machine.Lead(NewEdition());
         _reporter.Leads(_machine.Count);
@@ -310,12 +323,26 @@ public sealed class HealthminderDriver : IAsyncDisposable
         if (now < _forgetDue)
             return;
         _forgetDue = now + ForgetPeriod;
+        FollowClock();
         _machine.Forget(_date.ReadUnixMs());
         _reporter.Unrecorded(_machine.Unrecorded);
     }
 
+    // Availability must not change when somebody sets the clock.
+    private void FollowClock()
+    {
+        var (now, wall) = (_clock.Now(), NowUnixMs);
+        var expected = _dated.UnixMs + (long)(now - _dated.At).TotalMilliseconds;
+        if (!_leads || Math.Abs(wall - expected) < SmallestStepMs)
+            return;
+        _dated = (now, wall);
+        _machine.Shift(expected + SmallestStepMs, wall - expected, NewEdition());
+        Renew();
+    }
+
     private void Step(Action step)
     {
+        FollowClock();
         step();
         foreach (var record in _records)
         {

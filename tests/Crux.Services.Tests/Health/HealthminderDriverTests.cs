@@ -64,4 +64,35 @@ public sealed class HealthminderDriverTests
         var report = await driver.ReportAsync(new HealthQuestion(HealthLevel.Place, "", "", "", 0, 5 * Hour, 5), Quit);
         Assert.Equal("==x==", Assert.Single(report.Lines).Timeline);
     }
+
+    [Theory, InlineData(5), InlineData(-5)]
+    public async Task A_step_of_the_wall_clock_changes_no_duration(int hours)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var self = Members.Of("node1", key);
+        var time = new SteppedTime();
+        await using var driver = new HealthminderDriver(
+            new StaticView(self.Id, self), new NoPeers(), new HealthHistoryOptions(), journal: null, new MonotonicClock(time), NullLoggerFactory.Instance);
+        driver.Start();
+        Assert.True(driver.TryHear([new RegistryNews(0, Entry, Departure: null, "")], state: null));
+        await driver.WhereAsync(Quit);
+        time.Advance(TimeSpan.FromHours(3));
+        Assert.True(driver.TryHear([new RegistryNews(0, Entry, DepartureKind.Failed, "no beat")], state: null));
+        await driver.WhereAsync(Quit);
+
+        time.Step = TimeSpan.FromHours(hours);
+        time.Advance(TimeSpan.FromHours(1));
+
+        var report = await driver.ReportAsync(new HealthQuestion(HealthLevel.Place, "", "", "", driver.NowUnixMs - (12 * Hour), driver.NowUnixMs, 1), Quit);
+        Assert.Equal(new HealthTally(0, 3 * Hour, 0, Hour, 0), Assert.Single(report.Lines).Tally);
+    }
+
+    private sealed class SteppedTime : FakeTimeProvider
+    {
+        public TimeSpan Step { get; set; }
+
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Step;
+
+        public override long GetTimestamp() => base.GetUtcNow().Ticks;
+    }
 }
