@@ -48,8 +48,10 @@ public sealed class CheckTests : IDisposable
 
     /// <summary>Of each it said that all was well. The first two meant 24 and 12 days, and the start failed at the others.</summary>
     [Theory]
-    [InlineData("CRUX__KEYPERIOD", "24:00:00", "from 24 hours on with days")]
-    [InlineData("CRUX__KEYPERIOD", "12", "write hours, minutes and seconds")]
+    [InlineData("CRUX__KEYPERIOD", "24:00:00", "write a number with a unit")]
+    [InlineData("CRUX__KEYPERIOD", "12", "write a number with a unit")]
+    [InlineData("CRUX__SOCKETGROUPROLE", "3", "Crux:SocketGroupRole is '3'")]
+    [InlineData("CRUX__SOCKETGROUPROLE", "View,Operate", "write the name of a role")]
     [InlineData("CRUX__RACK", "ääääääääääääääääääääääääääääääääää", "at most 64 bytes")]
     [InlineData("LOGGING__LOGLEVEL__DEFAULT", "Info", "write one of Trace, Debug, Information")]
     public async Task A_setting_that_does_not_mean_what_it_seems_to_is_told(string key, string value, string lesson)
@@ -85,6 +87,21 @@ public sealed class CheckTests : IDisposable
         await using var check = FulcrumProcess.Start(_files.Directory, [.. _files.Flags("check", 1), "--config", path]);
         Assert.Equal(0, await check.Exit());
         await check.Says("Nobody reads Crux:Rakc");
+    }
+
+    [Theory, InlineData("12h"), InlineData("1.00:00:00"), InlineData("12:00")]
+    public async Task A_period_has_both_spellings(string period)
+    {
+        await using var check = FulcrumProcess.Start(_files.Directory, _files.Flags("check", 1), ("CRUX__KEYPERIOD", period));
+        Assert.Equal(0, await check.Exit());
+    }
+
+    [Fact]
+    public async Task A_setting_outside_its_section_is_named()
+    {
+        await File.WriteAllTextAsync(Path.Combine(_files.Directory, "appsettings.json"), """{ "SocketRole": "View" }""", TestContext.Current.CancellationToken);
+        await using var check = FulcrumProcess.Start(_files.Directory, _files.Flags("check", 1));
+        await check.Says("Nobody reads SocketRole (it belongs inside");
     }
 
     [Fact]

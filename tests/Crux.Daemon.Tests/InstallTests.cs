@@ -16,6 +16,9 @@ public sealed partial class InstallTests
     private static partial Regex Key { get; }
 
     [Fact]
+    public void The_unit_allows_no_core_dump() => Assert.Equal("0", Unit()["LimitCORE"]);
+
+    [Fact]
     public void The_guide_names_every_setting_and_no_other()
     {
         var guide = File.ReadAllText(Path.Combine(Folder, "README.md"));

@@ -53,7 +53,7 @@ public sealed class RunTests : IDisposable
     [Theory]
     [InlineData("Cannot parse argument 'abc' for option '--port'. See 'fulcrum run --help'.", "--port", "abc")]
     [InlineData("Did you mean", "--prot", "5")]
-    [InlineData("write hours, minutes and seconds", "--key-period", "5")]
+    [InlineData("write a number with a unit", "--key-period", "5")]
     public async Task A_flag_that_can_t_be_read_is_a_sentence_and_no_page_of_help(string lesson, string flag, string value)
     {
         await using var fulcrum = FulcrumProcess.Start(_files.Directory, ["run", flag, value]);

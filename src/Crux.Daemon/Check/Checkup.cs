@@ -31,7 +31,7 @@ internal static class Checkup
         foreach (var problem in problems)
             yield return Finding.Fail("configuration", problem);
         foreach (var key in configuration.UnknownKeys)
-            yield return Finding.Warn("configuration", $"Nobody reads Crux:{key}. Is it a typing error?");
+            yield return Finding.Warn("configuration", $"Nobody reads {key}. Is it a typing error?");
         if (problems.Count == 0)
             yield return Finding.Ok("configuration", $"Node {configuration.Options.Name} of flock {configuration.Options.FlockId}.");
     }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Crux.Client;
 using Crux.Node;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Configuration.Json;
 using Microsoft.Extensions.FileProviders;
 using Microsoft.Extensions.FileProviders.Physical;
 using Microsoft.Extensions.Logging;
@@ -28,7 +29,7 @@ internal sealed class NodeConfiguration
     /// <summary>Section <c>Crux</c>, bound and not yet checked.</summary>
     public CruxNodeOptions Options { get; }
 
-    /// <summary>Keys of section <c>Crux</c> that nobody reads: probably typing errors.</summary>
+    /// <summary>Keys that nobody reads, with their section: probably typing errors, or settings outside section <c>Crux</c>.</summary>
     public IReadOnlyList<string> UnknownKeys { get; }
 
     /// <summary>Reads all sources.</summary>
@@ -51,13 +52,16 @@ internal sealed class NodeConfiguration
                 .AddInMemoryCollection(flags.Settings(parsed))
                 .Build();
             var section = root.GetSection(CruxNodeOptions.Section);
-            if (section[nameof(CruxNodeOptions.KeyPeriod)] is { } period && !PeriodText.TryParse(period, out _))
-                throw new FormatException($"Crux:KeyPeriod is '{period}': {PeriodText.Form}");
+            // The binder reads only .NET's spelling.
+            if (section[nameof(CruxNodeOptions.KeyPeriod)] is { } period)
+                section[nameof(CruxNodeOptions.KeyPeriod)] = PeriodText.TryParse(period, out var span) ? span.ToString() : throw new FormatException($"Crux:KeyPeriod is '{period}': {PeriodText.Form}");
+            DemandRole(section.GetSection(nameof(CruxNodeOptions.SocketRole)));
+            DemandRole(section.GetSection(nameof(CruxNodeOptions.SocketGroupRole)));
             DemandLevels(root);
             var options = section.Get<CruxNodeOptions>() ?? new CruxNodeOptions();
             Replace(options.Ranges, LastList(root, section.GetSection(nameof(options.Ranges)).Path));
             Replace(options.Contacts, LastList(root, section.GetSection(nameof(options.Contacts)).Path));
-            return new NodeConfiguration(root, options, Unknown(section));
+            return new NodeConfiguration(root, options, [.. Unknown(section).Select(key => $"Crux:{key}"), .. Misplaced(root)]);
         }
         catch (Exception problem) when (problem is InvalidDataException or InvalidOperationException or FormatException)
         {
@@ -70,6 +74,19 @@ internal sealed class NodeConfiguration
             throw new NodeStartException($"The configuration can't be read: {closed.Message} The user that runs fulcrum ({Environment.UserName}) must be able to.", closed);
         }
     }
+
+    // The binder also takes a number, or a list whose numbers it combines, and so grants a role that nobody named.
+    private static void DemandRole(IConfigurationSection setting)
+    {
+        if (setting.Value is { Length: > 0 } role && !role.Trim().All(char.IsAsciiLetter))
+            throw new FormatException($"{setting.Path} is '{role}': write the name of a role, View, Operate or Trust, or for the group None.");
+    }
+
+    // Only in files: the environment has variables such as NAME and PORT for other purposes.
+    private static IEnumerable<string> Misplaced(IConfigurationRoot root) => root.Providers.OfType<JsonConfigurationProvider>()
+        .SelectMany(file => file.GetChildKeys([], null))
+        .Intersect(KeysOf(typeof(CruxNodeOptions)), StringComparer.OrdinalIgnoreCase)
+        .Select(key => $"{key} (it belongs inside the \"Crux\" section)");
 
     // The logging finds out only when it is built, and throws.
     private static void DemandLevels(IConfiguration root)

@@ -11,7 +11,7 @@ internal sealed class NodeFlags
     private readonly Option<string?> _flock = new("--flock") { Description = "The flock's name. Needed.", HelpName = "NAME" };
     private readonly Option<string?> _bloc = new("--bloc") { Description = "The bloc's id: only nodes of one bloc flock together. Needed.", HelpName = "NAME" };
     private readonly Option<string?> _flockFile = new("--flock-file") { Description = "The flock file that 'crux secret new' made. Needed.", HelpName = "PATH" };
-    private readonly Option<string?> _address = new("--address") { Description = "This node's own address, IPv4 or IPv6, as all of its flock. Default: that of the interface; of several, the one in a --range.", HelpName = "IP" };
+    private readonly Option<string?> _address = new("--address") { Description = "This node's own address, IPv4 or IPv6, as all of its flock. Default: that of the interface; of several, the one in a --range, or that leads to a --contact.", HelpName = "IP" };
     private readonly Option<int?> _port = new("--port") { Description = "The flock's port, UDP and TCP, alike on all nodes. Default: 23123.", HelpName = "PORT" };
 
     private readonly Option<string[]> _range = new("--range")
@@ -31,7 +31,7 @@ internal sealed class NodeFlags
     private readonly Option<string?> _state = new("--state") { Description = "Where the node keeps its key. Default: /var/lib/crux.", HelpName = "DIRECTORY" };
     private readonly Option<string?> _socket = new("--socket") { Description = "The Unix socket for local processes. Default: /run/crux/reeve.sock.", HelpName = "PATH" };
 
-    private readonly Option<TimeSpan?> _keyPeriod = new("--key-period") { Description = "After which time processes replace their keys, such as 12:00:00. Default: 1.00:00:00, a day.", HelpName = "TIME", CustomParser = ReadPeriod };
+    private readonly Option<TimeSpan?> _keyPeriod = new("--key-period") { Description = "After which time processes replace their keys, such as 12h. Default: 1d.", HelpName = "TIME", CustomParser = ReadPeriod };
     private readonly Option<string?> _identities = new("--identities") { Description = "Which local user or cgroup may be which service. Default: /etc/crux/identities, if it is there.", HelpName = "PATH" };
     private readonly Option<string?> _list = new("--list") { Description = "A khan file that this node runs by itself, with or without a flock. Default: none.", HelpName = "FILE" };
     private readonly Option<string?> _launcher = new("--launcher") { Description = "The folder of a launcher that runs as its own service. Default: the node starts one when needed.", HelpName = "DIRECTORY" };

@@ -12,7 +12,7 @@ internal sealed partial class RunReporter(ILogger logger, ISystemdNotifier syste
     public void UnknownKeys(IReadOnlyList<string> keys)
     {
         if (keys.Count > 0)
-            LogUnknownKeys(string.Join(", ", keys.Select(key => $"Crux:{key}")));
+            LogUnknownKeys(string.Join(", ", keys));
     }
 
     public void Ready(CruxNode node)

@@ -10,6 +10,10 @@ public sealed class ScenarioReaderTests
     [Theory, MemberData(nameof(Shipped))]
     public void What_ships_can_be_read_and_says_what_it_is_about(string name) => Assert.NotEmpty(ScenarioLibrary.Read(name).About);
 
+    [Theory, InlineData("1d", 86_400e3), InlineData("00:00:05", 5e3), InlineData("1m30s", 90e3), InlineData("0.2ms", 0.2), InlineData("200us", 0.2)]
+    public void A_duration_is_written_as_everywhere_else(string text, double milliseconds) =>
+        Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), Read($$"""{ "runOn": "{{text}}" }""").RunOn);
+
     [Fact]
     public void Everything_has_a_default()
     {

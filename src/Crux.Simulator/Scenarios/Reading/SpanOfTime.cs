@@ -7,25 +7,16 @@ internal static class SpanOfTime
 {
     public const string InWords = "a duration such as \"200us\", \"0.2ms\", \"5s\", \"3m\" or \"24h\"";
 
-    private static readonly (string Unit, double Ticks)[] Units =
-    [
-        ("us", TimeSpan.TicksPerMicrosecond), ("ms", TimeSpan.TicksPerMillisecond), ("s", TimeSpan.TicksPerSecond), ("m", TimeSpan.TicksPerMinute), ("h", TimeSpan.TicksPerHour),
-    ];
+    private static readonly TimeSpan Longest = TimeSpan.FromDays(366);
 
     public static bool TryParse(string text, out TimeSpan span)
     {
-        span = default;
-        foreach (var (unit, ticks) in Units)
-        {
-            if (!text.EndsWith(unit, StringComparison.Ordinal)
-                || !double.TryParse(text[..^unit.Length], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
-                continue;
-            if (number * ticks > TimeSpan.FromDays(366).Ticks)
-                return false;
-            span = new TimeSpan((long)Math.Round(number * ticks));
-            return true;
-        }
-        return false;
+        // Only scenarios need microseconds.
+        var isMicro = text.EndsWith("us", StringComparison.Ordinal) && text.Count(char.IsAsciiLetter) == 2;
+        if (!DurationText.TryParse(isMicro ? $"{text[..^2]}ms" : text, out span, out _))
+            return false;
+        span = isMicro ? span / 1000 : span;
+        return span <= Longest;
     }
 
     public static string Text(TimeSpan span)
