@@ -19,7 +19,7 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
 
     public bool IsJson => parsed.GetValue(options.Json);
 
-    public TimeSpan Timeout => parsed.GetValue(options.Timeout);
+    public TimeSpan Timeout => IsGiven(options.Timeout) ? parsed.GetValue(options.Timeout) : GlobalOptions.DefaultTimeout;
 
     /// <summary>The node at a distance that is asked; null: this machine's. A socket that was named goes before a host of the environment.</summary>
     public string? Host => IsGiven(options.Socket) && !IsGiven(options.Host) ? null : parsed.GetValue(options.Host);
@@ -208,7 +208,8 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         // A Failure inside came from our own way to the socket, and says it best.
         _ when problem.Status.DebugException?.GetBaseException() is Failure failure => (failure.ExitCode, failure.Message),
         StatusCode.DeadlineExceeded => (ExitCode.Timeout,
-            $"The node took the call and did not answer within {SpanText.Brief(Timeout)}. Give it longer with --timeout 30s, or see 'journalctl -u fulcrum'."),
+            $"The node took the call and did not answer within {SpanText.Brief(Timeout)}. Give it longer with --timeout 30s, or see 'journalctl -u fulcrum'."
+            + TimeoutAdvice.For(CruxCommand.PathOf(parsed), parsed.CommandResult.Command.Options.Contains(options.Believe))),
         StatusCode.InvalidArgument => (ExitCode.Usage, problem.Status.Detail),
         StatusCode.Unimplemented => (ExitCode.Refused,
             "This node's fulcrum doesn't know that command: it is of another version than crux. Compare 'crux --version' with 'fulcrum --version'."),

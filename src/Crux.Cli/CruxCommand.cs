@@ -16,7 +16,10 @@ internal static class CruxCommand
     {
         var options = new GlobalOptions(terminal);
         var root = Build(terminal, options);
-        var parsed = root.Parse(arguments);
+        // The arguments of these commands are users' text, in which @word is not the name of a response file.
+        var parsed = root.Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        if (arguments.Any(argument => argument.StartsWith('@')) && PathOf(parsed).Split(' ')[0] is not ("info" or "run"))
+            parsed = root.Parse(arguments);
         var configuration = new InvocationConfiguration
         {
             Output = terminal.Out,
@@ -101,7 +104,7 @@ internal static class CruxCommand
             : $"{problem}. Did you mean '{typo}'? See '{path} --help'.");
     }
 
-    private static string PathOf(ParseResult parsed)
+    internal static string PathOf(ParseResult parsed)
     {
         var names = new List<string>();
         for (var result = parsed.CommandResult; result is { Command: not RootCommand }; result = result.Parent as System.CommandLine.Parsing.CommandResult)

@@ -7,7 +7,10 @@ namespace Crux.Cli;
 /// <summary>The options that every command takes.</summary>
 internal sealed class GlobalOptions
 {
-    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5), LongestTimeout = TimeSpan.FromHours(1);
+    /// <summary>Not the option's default value, which help would print as 00:00:05.</summary>
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan LongestTimeout = TimeSpan.FromHours(1);
 
     private readonly Terminal _terminal;
 
@@ -44,10 +47,9 @@ internal sealed class GlobalOptions
         Json = new Option<bool>("--json") { Description = "Answer with one JSON object (schema: docs/cli.md)", Recursive = true };
         Timeout = new Option<TimeSpan>("--timeout")
         {
-            Description = "How long to wait for the node",
+            Description = "How long to wait for the node [default: 5s]",
             HelpName = "TIME",
             Recursive = true,
-            DefaultValueFactory = _ => DefaultTimeout,
             CustomParser = ReadTimeout,
         };
     }

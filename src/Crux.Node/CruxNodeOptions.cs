@@ -118,7 +118,7 @@ public sealed class CruxNodeOptions
                 problems.Add(problem);
         }
         if (KeyPeriod < ShortestKeyPeriod || KeyPeriod > LongestKeyPeriod)
-            problems.Add($"Keys can't be replaced every {KeyPeriod}: set Crux:KeyPeriod or give --key-period from {ShortestKeyPeriod} to {LongestKeyPeriod}, such as 12:00:00.");
+            problems.Add($"Keys can't be replaced every {KeyPeriod}: set Crux:KeyPeriod or give --key-period from 1m to 30d, such as 12h.");
         if (!NameRules.Holds(Name))
             problems.Add($"'{Name}' can't be this node's name: it needs {NameRules.InWords}. Set Crux:Name or give --name.");
         if (System.Text.Encoding.UTF8.GetByteCount(Rack) > MaxRackBytes || Rack.Any(char.IsControl))

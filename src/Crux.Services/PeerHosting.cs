@@ -1,4 +1,5 @@
 using Crux.Services.Health;
+using Crux.Services.Operator;
 using Crux.Services.Reeve;
 using Crux.Services.Steward;
 using Crux.Services.Trust;
@@ -25,7 +26,8 @@ public static class PeerHosting
         services.TryAddSingleton<IPeerIdentity, CertificatePeerIdentity>();
         services.TryAddSingleton<RuleBoard>();
         services.TryAddSingleton(_ => KeyGenerations.Passing());
-        services.AddGrpc().AddServiceOptions<StewardService>(options => options.MaxReceiveMessageSize = MaxMessageBytes);
+        services.AddGrpc().AddServiceOptions<StewardService>(options => options.MaxReceiveMessageSize = MaxMessageBytes)
+            .AddServiceOptions<PathTestService>(options => options.MaxReceiveMessageSize = PathTestService.MaxMessageBytes);
         return services;
     }
 
@@ -37,5 +39,6 @@ public static class PeerHosting
             endpoints.MapGrpcService<HealthminderService>();
         endpoints.MapGrpcService<RulePeersService>();
         endpoints.MapGrpcService<KeyNamePeersService>();
+        endpoints.MapGrpcService<PathTestService>();
     }
 }

@@ -6,7 +6,7 @@ public sealed class CompletionTests
 {
     [Theory]
     [InlineData("crux sta", "status")]
-    [InlineData("crux l", "leader log lookup")]
+    [InlineData("crux l", "leader lists log logs lookup")]
     [InlineData("crux log ", "list set")]
     [InlineData("crux secret n", "new")]
     [InlineData("crux completion b", "bash")]

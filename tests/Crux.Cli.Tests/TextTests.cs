@@ -31,10 +31,10 @@ public sealed class TextTests
     [InlineData("m")]
     [InlineData("10x")]
     [InlineData("-5m")]
-    [InlineData("1.5h")]
+    [InlineData("1,5h")]
     [InlineData("99999999999999s")]
     [InlineData("2000000000d")]
-    [InlineData("10 m")]
+    [InlineData("10 minutes")]
     public void What_is_no_duration_is_refused_in_words(string text)
     {
         Assert.False(SpanText.TryParse(text, out _, out var problem));

@@ -18,7 +18,7 @@ internal static class HealthCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var selector = new Argument<string?>("SELECTOR") { Description = "Only an api ('galumph2') or one instance ('galumph2_3')", Arity = ArgumentArity.ZeroOrOne };
-        var since = new Option<TimeSpan>("--since") { Description = "How far back", HelpName = "TIME", DefaultValueFactory = _ => DefaultWindow, CustomParser = ReadSince };
+        var since = new Option<TimeSpan>("--since") { Description = "How far back [default: 12h]", HelpName = "TIME", CustomParser = ReadSince };
         var by = new Option<string?>("--by") { Description = "What each line is about. Without it: 'place' where a SELECTOR or a node is given, else 'service'", HelpName = "LEVEL" };
         by.AcceptOnlyFromAmong([.. HealthWords.Levels]);
         var node = new Option<string?>("--node") { Description = "Only this node, by name or id", HelpName = "NODE" };
@@ -44,7 +44,7 @@ internal static class HealthCommand
             var run = new CommandRun(terminal, options, parsed);
             var request = new ShowHealthRequest
             {
-                SinceMs = (long)parsed.GetValue(since).TotalMilliseconds, Pieces = (uint)HealthTable.PiecesFor(terminal), Node = parsed.GetValue(node) ?? "",
+                SinceMs = (long)(parsed.GetResult(since) is null ? DefaultWindow : parsed.GetValue(since)).TotalMilliseconds, Pieces = (uint)HealthTable.PiecesFor(terminal), Node = parsed.GetValue(node) ?? "",
             };
             Task<int> OnceAsync(CancellationToken end) =>
                 run.AskAsync((asked, stop) => ShowAsync(run, asked, request, parsed.GetValue(selector), parsed.GetValue(by), parsed.GetValue(watch), stop), end);

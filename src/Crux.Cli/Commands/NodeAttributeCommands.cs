@@ -17,6 +17,8 @@ internal static class NodeAttributeCommands
             {
                 if (token.Value.IndexOf('=', StringComparison.Ordinal) <= 0)
                     result.AddError($"'{token.Value}' is no attribute: write KEY=VALUE.");
+                else if (token.Value.StartsWith("rack=", StringComparison.OrdinalIgnoreCase))
+                    result.AddError("The rack is a setting, not an attribute: set Crux:Rack or give fulcrum --rack, then restart it.");
             }
         });
         var command = new TaughtCommand("set", "Sets attributes of this node: at once, and kept over restarts.")

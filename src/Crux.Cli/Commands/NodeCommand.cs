@@ -15,6 +15,7 @@ internal static class NodeCommand
         NodeAttributeCommands.CreateUnset(terminal, options),
         Placement.ChangeCommands.CreateDrain(terminal, options),
         Placement.ChangeCommands.CreateUndrain(terminal, options),
+        NodeSafeToStopCommand.Create(terminal, options),
         NodeIdentityCommand.Create(terminal, options),
         CreateList(terminal, options),
         NodeAdmissionCommand.Create(terminal, options),

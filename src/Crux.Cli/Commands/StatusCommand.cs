@@ -16,7 +16,7 @@ internal static class StatusCommand
     {
         var command = new TaughtCommand("status", "Shows how this node and its flock are, and warns of what is not right.")
         {
-            Examples = [("crux status", "at 3 a.m. start here"), ("crux status --json | jq .warnings", "for a monitor; exit code 1 means not started, no leader, or shut out")],
+            Examples = [("crux status", "at 3 a.m. start here"), ("crux status --json | jq .warnings", "for a monitor; exit code 1 means not started, no elected leader, or shut out")],
         };
         command.SetAction((parsed, token) =>
         {
@@ -32,7 +32,7 @@ internal static class StatusCommand
         run.Answer(() => ToJson(status), terminal => Write(status, terminal));
         foreach (var warning in status.Warnings)
             run.Warn(warning);
-        return status.Booted && !status.LeaderId.IsEmpty ? ExitCode.Ok : ExitCode.No;
+        return status.Booted && !status.LeaderId.IsEmpty && status.LeaderFenced ? ExitCode.Ok : ExitCode.No;
     }
 
     private static void Write(GetStatusReply status, Terminal terminal)

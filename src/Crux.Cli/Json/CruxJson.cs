@@ -28,6 +28,7 @@ namespace Crux.Cli.Json;
 [JsonSerializable(typeof(SimListJson))]
 [JsonSerializable(typeof(SimAnchorJson))]
 [JsonSerializable(typeof(AttributesJson))]
+[JsonSerializable(typeof(SafeToStopJson))]
 [JsonSerializable(typeof(NewIdentityJson))]
 [JsonSerializable(typeof(FlockJson))]
 [JsonSerializable(typeof(AbsorbJson))]

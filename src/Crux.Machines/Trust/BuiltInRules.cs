@@ -22,6 +22,7 @@ public static class BuiltInRules
         new(TrustEffect.Allow, new(TrustParty.Any, Reeve), new(TrustParty.Any, Healthminder), ["crux.v1.Healthminder/*"]),
         new(TrustEffect.Allow, new(TrustParty.Any, Reeve), new(TrustParty.Any, Reeve), ["crux.v1.RulePeers/*"]),
         new(TrustEffect.Allow, new(TrustParty.Any, Reeve), new(TrustParty.Any, Reeve), ["crux.v1.KeyNamePeers/*"]),
+        new(TrustEffect.Allow, new(TrustParty.Any, Reeve), new(TrustParty.Any, Reeve), ["crux.v1.PathTest/*"]),
     ];
 
     private static TrustParty Everybody => new(TrustParty.Any, TrustParty.Any);

@@ -26,6 +26,9 @@ internal sealed record NodeCore(NodeIdentity Identity, NodeDoors Doors, FlockDri
     /// <summary>What the flock has told since <see cref="Memory"/> was read.</summary>
     public NewsQueues News { get; } = new(Flock);
 
+    /// <inheritdoc cref="AddressPlan.OtherNetworks"/>
+    public IReadOnlyList<OtherNetwork> OtherNetworks { get; private init; } = [];
+
     /// <summary>Reads the node's files and takes its ports; nothing is sent yet.</summary>
     /// <exception cref="NodeStartException">The options, a file or the network don't allow it; the message says what to do.</exception>
     public static async Task<NodeCore> OpenAsync(CruxNodeOptions options, INodeNetwork network, OperatorEvents events, MonotonicClock clock, ILoggerFactory loggers)
@@ -79,9 +82,9 @@ internal sealed record NodeCore(NodeIdentity Identity, NodeDoors Doors, FlockDri
                 group, TrustDriver.Read(group, file.OperatorPublicKey, identity.Signer), machine.Sealing.Uuid, machine.RememberedOrders, file.OperatorPublicKey, LocalNames.Open(options.Identities),
                 AuditFile.Open(options.StateDirectory, bloc, options.Flock), keys, keysProblem, HealthJournalFile.Open(options.StateDirectory, bloc, options.Flock));
             var reporter = new BootReporter(loggers.CreateLogger(BootReporter.Category), events);
-            foreach (var damage in memory.Problems)
+            foreach (var damage in memory.Problems.Concat(store.Problems))
                 reporter.Damaged(damage);
-            return new NodeCore(identity, doors, flock, memory);
+            return new NodeCore(identity, doors, flock, memory) { OtherNetworks = plan.OtherNetworks };
         }
         catch (Exception problem)
         {

@@ -46,7 +46,7 @@ internal sealed class NodeParts : IAsyncDisposable
     {
         (_core, Events) = (core, events);
         var (identity, doors, flock, memory) = core;
-        _desk = new FlockOrderDesk(flock);
+        _desk = new FlockOrderDesk(flock) { OtherNetworks = core.OtherNetworks };
         _operators = new OperatorBoard(memory.OperatorKey);
         foreach (var order in memory.Orders)
             Learn(order);
@@ -109,6 +109,7 @@ internal sealed class NodeParts : IAsyncDisposable
             services => Systems.AddServices(services)
                 .AddSingleton<ILocalNames>(new InstanceNames(Systems.Context.InstanceUsers, memory.Names))
                 .AddSingleton(door)
+                .AddSingleton(new CallProbe(_channels.OpenSeparate))
                 .AddSingleton(clock.Time)
                 .AddSingleton(facts)
                 .AddSingleton<IBootReport>(boot)

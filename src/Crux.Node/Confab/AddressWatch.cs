@@ -21,6 +21,7 @@ internal sealed class AddressWatch(NetAddress own, CruxNodeOptions options, Func
     {
         var (loss, preference) = (new AddressLoss(), new AddressLoss());
         var stays = IsGiven;
+        var wasUp = !stays && IsUp(network.ListInterfaces());
         using var timer = new PeriodicTimer(AddressLoss.Period, clock.Time);
         try
         {
@@ -29,7 +30,10 @@ internal sealed class AddressWatch(NetAddress own, CruxNodeOptions options, Func
                 if (loss.IsLost(clock.Now(), network.HasAddress(own)))
                     throw new ConfabException(reporter.Lost(own, IsGiven));
                 stays |= group() is { Grade: LeaderGrade.Fenced, Size: > 1 };
-                var better = stays ? null : AddressPlan.FindBetter(own, options.Ranges, options.Contacts, network.ListInterfaces());
+                var interfaces = stays ? [] : network.ListInterfaces();
+                wasUp |= IsUp(interfaces);
+                // A cable that is out for a while is no reason to move. An interface that never had a carrier is.
+                var better = wasUp && !IsUp(interfaces) ? null : AddressPlan.FindBetter(own, options.Ranges, options.Contacts, interfaces);
                 if (preference.IsLost(clock.Now(), isThere: better is null))
                     throw new ConfabException(reporter.Outdone(own, better!.Value));
             }
@@ -39,4 +43,6 @@ internal sealed class AddressWatch(NetAddress own, CruxNodeOptions options, Func
             // The node stops.
         }
     }
+
+    private bool IsUp(IReadOnlyList<LocalInterface> interfaces) => interfaces.Any(candidate => candidate.Address == own.WithPort(0) && !candidate.IsDown);
 }

@@ -12,7 +12,12 @@ internal sealed class KernelNetwork : INodeNetwork
 
     public static KernelNetwork Instance { get; } = new();
 
-    public IConfab Open(AddressPlan plan) => UdpConfab.Open(plan.Address, plan.Neighbourhood);
+    public IConfab Open(AddressPlan plan)
+    {
+        var confab = UdpConfab.Open(plan.Address, plan.Neighbourhood);
+        confab.OtherNetworks = plan.OtherNetworks;
+        return confab;
+    }
 
     public bool HasAddress(NetAddress own) => MachineAddresses.Include(own, MachineAddresses.List);
 
@@ -20,7 +25,7 @@ internal sealed class KernelNetwork : INodeNetwork
     {
         try
         {
-            return LocalInterface.ListUp();
+            return LocalInterface.List();
         }
         catch (Exception problem) when (problem is NetworkInformationException or IOException or UnauthorizedAccessException)
         {

@@ -25,16 +25,21 @@ public readonly record struct LocalInterface(string Interface, NetAddress Addres
     /// <summary>Whether it is a bridge of containers, or a tunnel: other machines of the flock are hardly behind it.</summary>
     public bool IsInner { get; init; }
 
-    /// <summary>The addresses of the interfaces that are up now, in the system's order.</summary>
-    public static IReadOnlyList<LocalInterface> ListUp()
+    /// <summary>Whether the interface is down or has no carrier. An IPv4 address can be bound all the same.</summary>
+    public bool IsDown { get; init; }
+
+    /// <summary>Whether the kernel forwards what arrives on it, so that other machines may use this one as their router.</summary>
+    public bool Forwards { get; init; }
+
+    /// <summary>The addresses of all interfaces, in the system's order.</summary>
+    public static IReadOnlyList<LocalInterface> List()
     {
         var found = new List<LocalInterface>();
         NetAddress?[] waysOut = [SourceFor(FarAway), SourceFor(FarAwayV6)];
         foreach (var card in NetworkInterface.GetAllNetworkInterfaces())
         {
             // Tunnels and dummies report Unknown, and are up as far as anybody can tell.
-            if (card.OperationalStatus is not (OperationalStatus.Up or OperationalStatus.Unknown))
-                continue;
+            var isDown = card.OperationalStatus is not (OperationalStatus.Up or OperationalStatus.Unknown);
             foreach (var unicast in card.GetIPProperties().UnicastAddresses)
             {
                 if (unicast.Address.AddressFamily is not (AddressFamily.InterNetwork or AddressFamily.InterNetworkV6))
@@ -43,6 +48,7 @@ public readonly record struct LocalInterface(string Interface, NetAddress Addres
                 found.Add(new(card.Name, address, unicast.PrefixLength, card.NetworkInterfaceType == NetworkInterfaceType.Loopback)
                 {
                     IsWayOut = waysOut.Contains(address), IsInner = IsTunnel(card.Name) || IsBridgeOfContainers(card.Name),
+                    IsDown = isDown, Forwards = IsForwarding(card.Name),
                 });
             }
         }
@@ -53,7 +59,7 @@ public readonly record struct LocalInterface(string Interface, NetAddress Addres
     public override string ToString() => $"{Interface} {Address.ToIPAddress()}/{PrefixLength}";
 
     // Connecting a UDP socket sends nothing: it only has the kernel choose.
-    private static NetAddress? SourceFor(IPAddress far)
+    internal static NetAddress? SourceFor(IPAddress far)
     {
         try
         {
@@ -67,6 +73,18 @@ public readonly record struct LocalInterface(string Interface, NetAddress Addres
         catch (SocketException)
         {
             return null;
+        }
+    }
+
+    private static bool IsForwarding(string name)
+    {
+        try
+        {
+            return File.ReadAllText($"/proc/sys/net/ipv4/conf/{name}/forwarding").StartsWith('1');
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            return false;
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Crux.Services.Operator;
 
 namespace Crux.Node.Confab;
 
@@ -50,6 +51,9 @@ public sealed class UdpConfab : IConfab
 
     /// <summary>Hears what the kernel says to each datagram. The owner sets it before it sends.</summary>
     internal RefusedSends? Refusals { get; set; }
+
+    /// <summary>Networks into which no guess may be sent. The owner sets it before it sends.</summary>
+    internal IReadOnlyList<OtherNetwork> OtherNetworks { get; set; } = [];
 
     /// <summary>Opens the node's sockets on <paramref name="address"/>; port 0 takes a free one.</summary>
     /// <exception cref="ConfabException">The address is not this machine's, or its port is taken; the message says what to do.</exception>
@@ -129,7 +133,7 @@ public sealed class UdpConfab : IConfab
     private bool TrySend(NetAddress to, ReadOnlySpan<byte> datagram, Reach reach)
     {
         // Asked first: a silent neighbourhood fills that socket as a matter of course, and an exception for each would be dear.
-        if (reach != Reach.Proven && !_guesses.HasRoom())
+        if (reach != Reach.Proven && (!_guesses.HasRoom() || OtherNetwork.Forbid(OtherNetworks, to)))
             return false;
         var outcome = (reach == Reach.Proven ? _members : _guesses).Send(to, datagram);
         Refusals?.Note(to, outcome);

@@ -22,6 +22,8 @@ internal sealed class FlockOrderDesk(FlockDriver flock) : IOrderDesk
     private readonly FlockLines _lines = new(flock);
     private string? _aside;
 
+    public IReadOnlyList<OtherNetwork> OtherNetworks { get; init; } = [];
+
     /// <summary>Remembers what the doctor asks for later. From one thread at a time.</summary>
     public void Note(FlockEvent news)
     {
@@ -40,6 +42,7 @@ internal sealed class FlockOrderDesk(FlockDriver flock) : IOrderDesk
         {
             Inhabited = [.. foreigners.Select(foreigner => foreigner.At).Concat(unread.Select(source => source.From)).Where(machine.Reaches)],
             Contacts = machine.Neighbourhood.Contacts,
+            OtherNetworks = OtherNetworks,
             Aside = _aside,
             Evicted = flock.WhyEvicted,
             Condition = machine.ConditionAt(now),
@@ -52,7 +55,10 @@ internal sealed class FlockOrderDesk(FlockDriver flock) : IOrderDesk
         };
     }).WaitAsync(cancellationToken);
 
-    public Task<ProbeResult> ProbeAsync(NetAddress address, CancellationToken cancellationToken) => FlockProbe.AskAsync(flock, address, cancellationToken);
+    public async Task<ProbeResult> ProbeAsync(NetAddress address, CancellationToken cancellationToken) =>
+        OtherNetwork.Forbid(OtherNetworks, address) && !await flock.AskAsync((machine, _, _) => machine.Reaches(address)).WaitAsync(cancellationToken)
+            ? new(ProbeOutcome.NoWay, ProbeOutcome.NoWay, null)
+            : await FlockProbe.AskAsync(flock, address, cancellationToken);
 
     public async Task<IReadOnlyList<LineReport>> TestLinesAsync(NetAddress? member, CancellationToken cancellationToken)
     {

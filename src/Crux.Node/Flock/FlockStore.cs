@@ -26,10 +26,13 @@ public sealed class FlockStore : IDisposable
     private readonly string _directory;
     private readonly StateLock _lock;
 
-    private FlockStore(string directory, StateLock held, FlockMemory memory) => (_directory, _lock, Memory) = (directory, held, memory);
+    private FlockStore(string directory, StateLock held, FlockMemory memory, List<string> problems) => (_directory, _lock, Memory, Problems) = (directory, held, memory, problems);
 
     /// <summary>What was on disk when this store was opened.</summary>
     public FlockMemory Memory { get; }
+
+    /// <summary>Damaged files that the node can start without, a sentence each.</summary>
+    public IReadOnlyList<string> Problems { get; }
 
     private static ReadOnlySpan<byte> Magic => "cxfl"u8;
 
@@ -48,7 +51,8 @@ public sealed class FlockStore : IDisposable
             // Left by a write that a power cut ended: its rename never came, so nobody was told that it was there.
             foreach (var leftover in Directory.EnumerateFiles(directory, "*.tmp"))
                 File.Delete(leftover);
-            return new FlockStore(directory, held, ReadAll(directory));
+            List<string> problems = [];
+            return new FlockStore(directory, held, ReadAll(directory, problems), problems);
         }
         catch (Exception problem)
         {
@@ -66,7 +70,7 @@ public sealed class FlockStore : IDisposable
         var directory = DirectoryOf(stateDirectory, bloc, flock);
         try
         {
-            return ReadAll(directory);
+            return ReadAll(directory, []);
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
@@ -144,13 +148,20 @@ public sealed class FlockStore : IDisposable
     private static NodeStartException Unusable(string directory, Exception problem) =>
         new($"What this node keeps of its flock, in {directory}, can't be used: {problem.Message} Make it readable and writable for the user that runs fulcrum.", problem);
 
-    private static FlockMemory ReadAll(string directory)
+    private static FlockMemory ReadAll(string directory, List<string> problems)
     {
         var memory = new FlockMemory();
         foreach (var kind in Enum.GetValues<DurableKind>())
         {
-            if (Read(PathOf(directory, kind), kind) is { } content)
-                memory.With(kind, content);
+            try
+            {
+                if (Read(PathOf(directory, kind), kind) is { } content)
+                    memory.With(kind, content);
+            }
+            catch (NodeStartException) when (kind == DurableKind.Boots)
+            {
+                problems.Add($"{PathOf(directory, kind)} can't be used, and is written anew. It only counts this node's starts.");
+            }
         }
         return memory;
     }

@@ -83,6 +83,13 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
     /// <inheritdoc/>
     public void Seek(IReadOnlyList<NetAddress> hosts, bool everybody) => seek(hosts, everybody);
 
+    /// <summary>Opens a channel that is not shared; the caller disposes it.</summary>
+    public (CallInvoker Invoker, IDisposable Connection) OpenSeparate(Member member)
+    {
+        var peer = Open(member);
+        return (peer.Invoker, peer.Channel);
+    }
+
     /// <summary>Closes the channels to all nodes that are not in <paramref name="snapshot"/>; their calls in flight fail at once.</summary>
     public void Keep(GroupSnapshot snapshot)
     {

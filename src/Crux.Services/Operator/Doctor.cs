@@ -65,11 +65,15 @@ internal static class Doctor
                 $"'crux members' lists those whose names are known, and 'crux doctor {silent.FirstOrDefault("NODE")}' asks there. If they are lost for good: 'crux flock accept-loss'.");
             yield break;
         }
+        if (VoterShortage.OfDeadVoters(standing) is { } dead)
+            yield return dead;
         if (view.Size > 1)
         {
             yield return new("members", false, $"{view.Size} members are in the view.", "");
             yield break;
         }
+        foreach (var network in standing.OtherNetworks.Where(network => network.IsWanted || lastToLeave is null))
+            yield return network.Explain(node.Address, network.IsWanted);
         if (lastToLeave is not null)
         {
             yield return new("alone", true, $"This node is alone, and was not before: the last to leave its view was {lastToLeave.Name} at {lastToLeave.Address}.",
@@ -133,6 +137,8 @@ internal static class Doctor
         // One that got an identity of its own since then answers, or is a member.
         if (probe.Udp == ProbeOutcome.Silence && standing.Clones.Any(seen => seen.Copy.Aside == address && !(StrangeAt(address, standing) > seen.At)))
             return new("cloned-identity", true, $"{address} was a copy of another machine of this flock, with its identity, when it was last heard, and was put aside.", "There: 'systemctl stop fulcrum', 'crux node new-identity', 'systemctl start fulcrum'.");
+        if (probe.Udp is ProbeOutcome.Silence or ProbeOutcome.NoWay && missing is null && standing.OtherNetworks.FirstOrDefault(network => network.Range.Contains(address)) is { } other)
+            return other.Explain(node.Address, isTrouble: true);
         return probe.Udp switch
         {
             ProbeOutcome.Foreign => Foreign(address, probe.Stranger!, node, standing),

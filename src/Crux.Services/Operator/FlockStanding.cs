@@ -32,6 +32,9 @@ public sealed record FlockStanding(
     /// <summary>Single addresses at which this node looks for others as well.</summary>
     public IReadOnlyList<NetAddress> Contacts { get; init; } = [];
 
+    /// <summary>The networks of this machine's other interfaces, as they were when the node started.</summary>
+    public IReadOnlyList<OtherNetwork> OtherNetworks { get; init; } = [];
+
     /// <summary>Why this node was put aside; null while it is a member in its own right.</summary>
     public string? Aside { get; init; }
 

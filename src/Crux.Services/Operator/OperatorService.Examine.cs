@@ -21,6 +21,7 @@ internal sealed partial class OperatorService
         var (received, ofLate) = ((long)traffic.Read().DatagramsReceived, recentTraffic.Read());
         // Side by side: one after the other they may take longer than crux waits.
         var lines = isMember ? orders.TestLinesAsync(null, context.CancellationToken) : Task.FromResult<IReadOnlyList<LineReport>>([]);
+        var paths = isMember && calls is not null ? calls.TestSomeAsync(view, context.CancellationToken) : Task.FromResult<IEnumerable<Finding?>>([]);
         var slow = await AtDesk(Task.WhenAll(WhyUnservedAsync(unserving, view.Size, context), isMember ? heldUp.FindAsync(held, view, context.CancellationToken) : Task.FromResult<Finding?>(null)));
         var ofLines = isMember ? LossyLines.OfSelf(await AtDesk(lines), standing, view).ToList() : [];
         return Tell(
@@ -29,6 +30,7 @@ internal sealed partial class OperatorService
             .. chronicle.Shared.Find().Select(shared => shared.Finding),
             AddressTranslation.OfAnybody(standing, view, at => WasMember(at, view)),
             .. ofLines.Where(finding => finding.IsTrouble),
+            .. await paths,
             .. slow,
             .. LackingRules.Of(rules.Current),
             Doctor.OfUnturnedKeys(generations.NotKept),
@@ -54,6 +56,9 @@ internal sealed partial class OperatorService
             await door.MeetAsync(address, patience.Token);
             view = group.Current;
         }
+        var path = calls is not null && address != node.Address && view.Members.FirstOrDefault(member => member.Address == address) is { Status: MemberStatus.Alive } alive
+            ? calls.TestAsync(alive, context.CancellationToken)
+            : Task.FromResult<Finding?>(null);
         var (probe, line) = address == node.Address ? (new(ProbeOutcome.Answer, ProbeOutcome.Answer, null), null) : await AtDesk(AskThereAsync(address, context.CancellationToken));
         // Looked at after the asking: what the other side answered to the flock's own socket is counted by then.
         var (standing, held, isMember, unserving) = await ReadSignsAsync(view, context);
@@ -63,6 +68,8 @@ internal sealed partial class OperatorService
             : Doctor.OfAddress(
                 address, probe, view, standing, held, node, chronicle.LastHeardOf, chronicle.Missing(view, gone => gone.Address == address), translated, (long)traffic.Read().DatagramsReceived);
         finding = Exclusion.Amend(finding, standing, held, node);
+        if (finding.Code is "member" or "no-steward" && probe.Tcp == ProbeOutcome.Answer && await path is { } blocked)
+            finding = blocked;
         // Why nothing at all comes back, that finding knows better.
         var ofLine = isMember && line is not null && (line.Answered > 0 || !finding.IsTrouble) ? LossyLines.OfMember(line, view) : null;
         var reply = Tell(

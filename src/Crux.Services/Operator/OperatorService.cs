@@ -28,7 +28,8 @@ internal sealed partial class OperatorService(
     IKeyDesk keys,
     KeyGenerations generations,
     PeerDoor? door = null,
-    IStatusWarnings? systems = null) : Protos.Operator.OperatorBase
+    IStatusWarnings? systems = null,
+    CallProbe? calls = null) : Protos.Operator.OperatorBase
 {
     private const int SecretBytes = 32;
 
@@ -78,6 +79,8 @@ internal sealed partial class OperatorService(
         StandingShape.Fill(reply, standing, view, address => Doctor.WhoWasShutOut(address, view, held, chronicle.LastHeardOf));
         // Who is outside lacks leader, steward and members for that reason, and is told of it alone.
         reply.Warnings.Add(outside is null ? OperatorWarnings.OfFlock(reply, node.Name, steps, unreachable, LastToLeave(view)) : [outside]);
+        if (outside is null && VoterShortage.OfDeadVoters(standing) is { } dead)
+            reply.Warnings.Add($"{dead.What} {dead.Remedy}");
         var ofLate = recentTraffic.Read();
         if (outside is null && StrayDatagrams.Warning(reply, ofLate, standing, view) is { } stray)
             reply.Warnings.Add(stray);

@@ -18,6 +18,8 @@ internal static class OperatorWarnings
             yield return $"Another node is called '{ownName}' too, so this one is listed as '{status.Node.Name}': give each a --name of its own. See 'crux members'.";
         if (status.LeaderId.IsEmpty)
             yield return "There is no leader. See 'crux leader'.";
+        else if (!status.LeaderFenced && status.Unelected.Length == 0)
+            yield return "The leader is provisional: the voters have not elected one. See 'crux leader'.";
         if (!status.Settled)
             yield return "The view has not settled yet. See 'crux watch'.";
         if (status.MembersUnreachable > 0)

@@ -39,6 +39,18 @@ internal static class VoterShortage
             $"Bring {needed} of them back with {(needed == 1 ? "its disk" : "their disks")}, or mend the network to them: 'crux doctor {missing[0].Address}' asks there. If they are lost for good, disks and all: {Refound}.");
     }
 
+    /// <summary>The voters that are missing while a leader is still elected; null if there are none.</summary>
+    public static Finding? OfDeadVoters(FlockStanding standing)
+    {
+        if (standing.Election is not { UnledSince: null, IsBorn: true } election || election.VotersHere == election.Voters.Length)
+            return null;
+        var missing = election.Voters.Where(voter => voter.Presence != VoterPresence.Here).ToList();
+        var spare = election.VotersHere - (election.Voters.Length / 2) - 1;
+        return new("voter-missing", true,
+            $"{missing.Count} of {election.Voters.Length} voters {(missing.Count == 1 ? "is" : "are")} gone ({Names(missing)}): {(spare > 0 ? $"the quorum survives the loss of {spare} more" : "the loss of another ends the quorum")}.",
+            "If there is a member to take its place, that happens within seconds; otherwise bring it back or add a node. Before you stop a node, run 'crux node safe-to-stop NODE'.");
+    }
+
     private static string Names(List<VoterReport> voters) =>
         string.Join(", ", voters.Select(voter => $"{voter.Name} at {voter.Address}{(voter.Presence is VoterPresence.Unreachable or VoterPresence.Revoked ? $", {voter.Presence.ToString().ToLowerInvariant()}" : "")}"));
 }

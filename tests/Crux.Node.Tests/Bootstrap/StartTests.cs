@@ -37,7 +37,7 @@ public sealed class StartTests : IAsyncDisposable
         var sequence = new BootSequence([alone], clock, new BootReporter(NullLogger.Instance, events));
         var options = _flock.Options(1);
         await using var core = await NodeCore.OpenAsync(options, KernelNetwork.Instance, events, clock, NullLoggerFactory.Instance);
-        parts = new NodeParts(core, options, KernelNetwork.Instance, sequence.Report, events, levels, clock, NullLoggerFactory.Instance);
+        parts = new NodeParts(core, options, [], KernelNetwork.Instance, sequence.Report, events, levels, clock, NullLoggerFactory.Instance);
         try
         {
             await sequence.StartAsync(Cancel);
@@ -136,6 +136,7 @@ public sealed class StartTests : IAsyncDisposable
 
     [Theory]
     [InlineData("flock/tests/mill/service-keys", "is damaged, and begun anew")]
+    [InlineData("flock/tests/mill/boots", "is written anew")]
     [InlineData("flock/tests/mill/audit", "The record of the operator's orders: ")]
     public async Task A_damaged_file_that_a_node_can_do_without_is_told_and_stops_nothing(string file, string words)
     {

@@ -184,6 +184,35 @@ public sealed class AddressPlanTests
         Assert.Contains("at most 1024", error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void The_address_that_leads_to_the_contacts_goes_before_the_way_out() =>
+        Assert.Equal("10.1.5.3:23123", AddressPlan.Make(null, 23123, [], ["10.9.0.7"], [Lo, Eth0, Eth1 with { IsWayOut = true }], _ => Eth0.Address).Address.ToString());
+
+    [Theory, InlineData(false, 1), InlineData(true, 2)]
+    public void A_contact_on_another_interfaces_network_is_left_out_unless_the_machine_routes(bool forwards, int contacts)
+    {
+        var plan = AddressPlan.Make("10.1.5.3", 23123, [], ["10.2.0.7", "10.9.0.7"], [Lo, Eth0, Eth1 with { Forwards = forwards }]);
+        Assert.Equal(contacts, plan.Contacts.Count);
+        Assert.True(Assert.Single(plan.OtherNetworks).IsWanted);
+    }
+
+    [Theory, InlineData("10.200.0.0/24", "10.200.0.7:23123"), InlineData("10.0.0.0/8", "10.1.5.3:23123"), InlineData("127.0.0.0/24", "10.1.5.3:23123")]
+    public void A_routed_address_on_loopback_is_taken_if_no_other_is_in_the_range(string range, string address) =>
+        Assert.Equal(address, AddressPlan.Make(null, 23123, [range], [], [Lo, Of("lo", "10.200.0.7", 32, isLoopback: true), Eth0]).Address.ToString());
+
+    [Fact]
+    public void An_interface_without_a_carrier_is_taken_if_it_is_meant_or_the_only_one()
+    {
+        var down = Eth0 with { IsDown = true, IsWayOut = true };
+        Assert.Equal(Eth0.Address, AddressPlan.Make(null, 0, [], [], [Lo, down]).Address);
+        Assert.Equal(Eth0.Address, AddressPlan.Make(null, 0, ["10.1.5.0/24"], [], [Lo, down, Eth1]).Address);
+        Assert.Equal(Eth1.Address, AddressPlan.Make(null, 0, [], [], [Lo, down, Eth1]).Address);
+    }
+
+    [Fact]
+    public void An_abbreviated_address_is_refused() =>
+        Assert.Contains("'10.1.3'", Assert.Throws<ConfabException>(() => AddressPlan.Make("10.1.3", 23123, [], [], [Of("eth0", "10.1.0.3", 24)])).Message, StringComparison.Ordinal);
+
     private static LocalInterface Of(string card, string address, int prefixLength, bool isLoopback = false) =>
         new(card, NetAddress.From(IPAddress.Parse(address), 0), prefixLength, isLoopback);
 }

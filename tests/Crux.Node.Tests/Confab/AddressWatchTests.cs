@@ -36,6 +36,13 @@ public sealed class AddressWatchTests : IAsyncDisposable
         Assert.Contains("at 192.168.9.5, and the machine has got 10.0.0.5", told.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_node_on_an_interface_that_never_had_a_carrier_ends_when_another_is_up()
+    {
+        var watching = Watch(new MovedMachine { KeepsAddress = true, Interfaces = [Storage with { IsDown = true }, WayOut] }, new(), 1, LeaderGrade.Fenced, Cancel);
+        await Assert.ThrowsAsync<ConfabException>(() => watching.WaitAsync(Eventually.Patience, Cancel));
+    }
+
     [Theory]
     [InlineData("it is in a flock")]
     [InlineData("the address was given")]

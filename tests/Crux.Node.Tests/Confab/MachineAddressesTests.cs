@@ -21,7 +21,7 @@ public sealed class MachineAddressesTests
 
     [Fact]
     public void All_that_a_node_could_be_started_at_are_listed() =>
-        Assert.Subset(MachineAddresses.List().ToHashSet(), LocalInterface.ListUp().Select(local => local.Address).ToHashSet());
+        Assert.Subset(MachineAddresses.List().ToHashSet(), LocalInterface.List().Select(local => local.Address).ToHashSet());
 
     private static NetAddress Of(string text) => NetAddress.TryParse(text, out var address) ? address : throw new ArgumentException(text);
 }

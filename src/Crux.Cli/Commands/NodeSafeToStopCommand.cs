@@ -1,0 +1,85 @@
+using Crux.Cli.Json;
+using Crux.Cli.Text;
+using Crux.Protos;
+using Crux.Store.Wire;
+using Grpc.Core;
+using Command = System.CommandLine.Command;
+
+namespace Crux.Cli.Commands;
+
+/// <summary><c>crux node safe-to-stop</c>: whether the voters and the keepers of group info keep their majorities without a node.</summary>
+internal static class NodeSafeToStopCommand
+{
+    public static Command Create(Terminal terminal, GlobalOptions options)
+    {
+        var target = new System.CommandLine.Argument<string>("NODE") { Description = NodeNames.InWords };
+        var command = new TaughtCommand("safe-to-stop", "Says whether a node can be powered off without the loss of a quorum. Exit code 1 if not.")
+        {
+            Examples = [("crux node safe-to-stop node7", "ask once"), ("until crux node safe-to-stop node7; do sleep 1; done", "wait, in a rolling restart")],
+        };
+        command.Add(UnsetVariable.Refuse(target));
+        command.SetAction((parsed, token) =>
+        {
+            var run = new CommandRun(terminal, options, parsed);
+            return run.AskAsync((node, stop) => AnswerAsync(run, node, parsed.GetValue(target)!, stop), token);
+        });
+        return command;
+    }
+
+    private static async Task<int> AnswerAsync(CommandRun run, NodeConnection node, string word, CancellationToken cancellationToken)
+    {
+        var id = (await NodeNames.FindAsync(node, [word], cancellationToken))[0];
+        var call = node.Within(cancellationToken);
+        var members = (await node.Operator.ListMembersAsync(new ListMembersRequest(), call)).Members;
+        var status = await node.Operator.GetStatusAsync(new GetStatusRequest(), call);
+        var target = members.FirstOrDefault(member => NodeId.Read(member.NodeId.Span) == id);
+        string?[] verdicts = status.LeaderFenced && status.Voters.Count > 0
+            ? await Task.WhenAll(
+                JudgeAsync(node, "voters", [.. status.Voters.Select(name => (name, members.FirstOrDefault(member => member.Name == name)))], target, call),
+                JudgeKeepersAsync(node, members, target, call))
+            : ["No leader is elected, so the voters are not known. See 'crux doctor'."];
+        var answer = new SafeToStopJson(target?.Name ?? word, Array.TrueForAll(verdicts, verdict => verdict is null), [.. verdicts.OfType<string>()]);
+        run.Answer(() => answer, terminal =>
+        {
+            terminal.Out.WriteLine($"It is {(answer.Safe ? "" : "not ")}safe to stop {answer.Node}.");
+            foreach (var reason in answer.Reasons)
+                Paragraph.Write(terminal.Out, terminal, new Cell("!", Tone.Bad), reason);
+        });
+        return answer.Safe ? ExitCode.Ok : ExitCode.No;
+    }
+
+    private static async Task<string?> JudgeKeepersAsync(NodeConnection node, IReadOnlyList<MemberInfo> members, MemberInfo? target, CallOptions call)
+    {
+        StoreStatus store;
+        try
+        {
+            store = await new Store.Wire.Info.InfoClient(node.Invoker).GetStatusAsync(new StatusRequest(), call);
+        }
+        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
+        {
+            return null;
+        }
+        // A flock that is not sealed has no store.
+        if (store.Keepers.Count == 0 && store.Store.IsEmpty)
+            return null;
+        if (store.Problem.Length > 0)
+            return $"Group info is unavailable, so its keepers are not known: {store.Problem}";
+        var keepers = store.Keepers.Where(it => !it.Keeper.Learner).Select(it => (it.Keeper.Name, it.Lost ? null : members.FirstOrDefault(member => member.NodeId == it.Keeper.Node)));
+        return await JudgeAsync(node, "keepers of group info", [.. keepers], target, call);
+    }
+
+    // The view lists a machine for some seconds after it lost power, so each of the others is probed now.
+    private static async Task<string?> JudgeAsync(NodeConnection node, string what, List<(string Name, MemberInfo? Member)> quorum, MemberInfo? target, CallOptions call)
+    {
+        if (target is null || !quorum.Exists(it => it.Member == target))
+            return null;
+        var others = quorum.FindAll(it => it.Member != target);
+        var answers = await Task.WhenAll(others.Select(async it =>
+            it.Member is { Unreachable: false } member && (await node.Operator.ExamineAsync(new ExamineRequest { Address = member.Address }, call)).Udp == "answer"));
+        var (left, needed) = (answers.Count(answered => answered), (quorum.Count / 2) + 1);
+        var silent = others.Where((_, index) => !answers[index]).Select(it => it.Name).ToList();
+        return left >= needed ? null
+            : $"Without {target.Name}, {left} of {quorum.Count} {what} would be left, and a majority is {needed}. "
+                + (silent.Count > 0 ? $"No answer from {string.Join(", ", silent)}: wait until each is back or replaced." : "A flock needs three nodes to survive the loss of one.");
+    }
+}

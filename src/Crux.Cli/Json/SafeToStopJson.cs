@@ -1,0 +1,4 @@
+namespace Crux.Cli.Json;
+
+/// <summary>The answer of <c>crux node safe-to-stop</c>.</summary>
+internal sealed record SafeToStopJson(string Node, bool Safe, IReadOnlyList<string> Reasons);

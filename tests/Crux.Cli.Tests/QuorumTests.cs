@@ -1,0 +1,66 @@
+using System.Text.RegularExpressions;
+using Crux.Node.Systems;
+using Crux.Node.Tests.Systems;
+using Crux.Services.Operator;
+using Crux.Store;
+using Crux.System.Tests.Lab;
+
+namespace Crux.Cli.Tests;
+
+/// <summary>What an operator or a script learns before the next machine is switched off.</summary>
+public sealed class QuorumTests
+{
+    [Fact]
+    public async Task Status_and_doctor_name_a_dead_voter_while_a_leader_is_still_elected()
+    {
+        var standing = StaticDesk.Unled(here: 2, gone: 1);
+        await using var node = await StaticNode.StartAsync(it => it.Desk.Standing = standing with { Election = standing.Election! with { UnledSince = null } });
+
+        Assert.Contains("1 of 3 voters is gone (node3 at 10.0.0.3:23123): the loss of another ends the quorum", (await node.RunAsync("status", "--json")).Out, StringComparison.Ordinal);
+        Assert.Contains("voter-missing", (await node.RunAsync("doctor", "--json")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Without_an_elected_leader_status_fails_and_no_node_is_safe_to_stop()
+    {
+        await using var node = await StaticNode.StartAsync(it => it.View.Start(view => view with { Grade = LeaderGrade.Provisional }));
+
+        Assert.Equal(ExitCode.No, (await node.RunAsync("status")).Code);
+        Assert.Equal(ExitCode.No, (await node.RunAsync("node", "safe-to-stop", "node10")).Code);
+    }
+
+    [Theory]
+    [InlineData("node10", ProbeOutcome.Answer, new[] { 1, 2, 10 }, "It is safe to stop node10.")]
+    [InlineData("node10", ProbeOutcome.Silence, new[] { 1, 2, 10 }, "No answer from node2")]
+    [InlineData("node10", ProbeOutcome.Answer, new[] { 1, 7, 10 }, "1 of 3 voters would be left")]
+    [InlineData("node2", ProbeOutcome.Answer, new[] { 1, 7, 10 }, "It is safe to stop node2.")]
+    [InlineData("node2", ProbeOutcome.Answer, new[] { 1, 2 }, "needs three nodes")]
+    public async Task A_voter_is_safe_to_stop_if_a_majority_of_the_others_answers_now(string target, ProbeOutcome others, int[] voters, string words)
+    {
+        await using var node = await StaticNode.StartAsync(it => (it.Desk.Standing, it.Desk.Probe) = (StaticDesk.Elected([.. voters.Select(StaticNode.Id)]), new(others, others, null)));
+
+        var run = await node.RunAsync("node", "safe-to-stop", target);
+
+        Assert.Contains(words, run.Out, StringComparison.Ordinal);
+        Assert.Equal(words.StartsWith("It is safe", StringComparison.Ordinal) ? ExitCode.Ok : ExitCode.No, run.Code);
+    }
+
+    [Fact]
+    public async Task The_keepers_of_group_info_count_too()
+    {
+        await using var flock = new SystemsFlock(new SystemEntry("info", context => new GroupInfoSystem(context, new GroupInfoOptions())));
+        await flock.StartAsync(3);
+        await flock.SealAsync();
+        await UntilAsync(flock, "\"safe\":true");
+
+        await flock.CrashAsync(3);
+
+        await UntilAsync(flock, "(?i)\"safe\":false.*(keepers of group info|group info is unavailable)");
+    }
+
+    private static Task<TimeSpan> UntilAsync(SystemsFlock flock, string pattern) => Eventually.HoldsAsync(TimeSpan.FromMinutes(2), async () =>
+    {
+        var run = await Transcript.OfAsync("--socket", flock[1].SocketPath, "--timeout", "30s", "node", "safe-to-stop", "n2", "--json");
+        return Regex.IsMatch(run.Out, pattern) ? null : run.Out;
+    }, TestContext.Current.CancellationToken);
+}
