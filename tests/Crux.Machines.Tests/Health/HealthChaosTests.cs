@@ -8,7 +8,7 @@ public sealed class HealthChaosTests
 {
     private const int Rounds = 4, Steps = 400;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 50)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, (int)Sweep.Seeds(50))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -7,7 +7,7 @@ public sealed class RegistryChaosTests
 {
     private const int Rounds = 4, Steps = 400;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 50)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, (int)Sweep.Seeds(50))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -96,6 +96,7 @@ public sealed class StarvationTests
 
     /// <summary>Each asked again before it had read the answer, and told again what the others had not come to yet.</summary>
     [Fact]
+    [Trait("Length", "Long")]
     public void Slow_nodes_that_start_together_do_not_drown_each_other_in_repeats()
     {
         using var story = Scenario.Of(1, Nodes, new() { Processing = TimeSpan.FromMilliseconds(20) });

@@ -28,14 +28,10 @@ public sealed class ScenarioRunTests
     [InlineData("address-reuse", 30)]
     [InlineData("cross-wired", 40)]
     [InlineData("cross-wired-sealed", 100)]
-    [InlineData("power-cut", 100)]
-    [InlineData("in-service-10k", 60)]
     [InlineData("keys-apart", 30)]
     [InlineData("sick-deaf-long", 24)]
-    [InlineData("sick-flip-flop-long", 24)]
     [InlineData("long-cut", 5)]
     [InlineData("long-sleep", 40)]
-    [InlineData("flapping-rack", 60)]
     [InlineData("garbage-flood", 10)]
     [InlineData("cold-1k-aes", 40)]
     [InlineData("cold-1k-ipv6", 60)]
@@ -47,6 +43,14 @@ public sealed class ScenarioRunTests
         var result = new ScenarioRun(scenario with { Nodes = nodes, Expect = scenario.Expect with { SettledSizes = null } }, 1).Run(TestContext.Current.CancellationToken);
         AssertHeld(result);
     }
+
+    [Theory]
+    [InlineData("power-cut", 100)]
+    [InlineData("in-service-10k", 60)]
+    [InlineData("sick-flip-flop-long", 24)]
+    [InlineData("flapping-rack", 60)]
+    [Trait("Length", "Long")]
+    public void The_longer_scenarios_hold_on_a_small_flock(string name, int nodes) => What_ships_holds_on_a_small_flock(name, nodes);
 
     [Theory]
     [InlineData("leader-steps-down", 3)]

@@ -5,7 +5,7 @@ namespace Crux.Machines.Tests.Flock.Authority;
 /// <summary>Two sealed flocks meet, and one is to go into the other, while machines and networks fail.</summary>
 public sealed class AbsorptionChaosStories
 {
-    /// <summary>Seeds told on every run; CRUX_CHAOS_SEEDS asks for more.</summary>
+    /// <summary>Seeds of a long run; CRUX_CHAOS_SEEDS asks for more.</summary>
     private const int Seeds = 10;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
@@ -13,11 +13,16 @@ public sealed class AbsorptionChaosStories
     [Fact]
     public void Whatever_fails_meanwhile_two_sealed_flocks_stay_apart_until_one_is_absorbed_and_are_one_from_then_on() => Tell(isHereSealed: true, isThereSealed: true);
 
-    /// <remarks>Seed 7 found that after a power cut a leader that had been approved refused all who were members when approval began.</remarks>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void Whatever_fails_meanwhile_a_flock_that_is_not_sealed_becomes_one_with_another_that_it_meets(bool isOtherSealed) => Tell(isOtherSealed, isThereSealed: false);
+
+    /// <summary>Seed 7 found that after a power cut a leader that had been approved refused all who were members when approval began.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_approved_leader_accepts_the_earlier_members_after_a_power_cut(bool isOtherSealed) => new Story(7, isOtherSealed, isThereSealed: false).Tell();
 
     /// <summary>
     /// After a power cut one of two companions heard from the other flock that theirs goes into it. It went, took the other along in its view, and never told it:
@@ -34,7 +39,7 @@ public sealed class AbsorptionChaosStories
 
     private static void Tell(bool isHereSealed, bool isThereSealed)
     {
-        var seeds = int.TryParse(Environment.GetEnvironmentVariable("CRUX_CHAOS_SEEDS"), out var asked) ? asked : Seeds;
+        var seeds = int.TryParse(Environment.GetEnvironmentVariable("CRUX_CHAOS_SEEDS"), out var asked) ? asked : (int)Sweep.Seeds(Seeds);
         for (var seed = 1UL; seed <= (ulong)seeds; seed++)
             new Story(seed, isHereSealed, isThereSealed).Tell();
     }
