@@ -30,6 +30,16 @@ public sealed class ProctorTests
     }
 
     [Fact]
+    public void A_deleted_list_shows_its_instances_until_their_processes_have_exited()
+    {
+        var flock = Started(3, Web);
+        flock.Write(IntentKeys.Lists + "shop", null);
+        flock.Invariant = () => Assert.Equal(flock.Running("web1").Count, StateView.Of(flock.Proctor, new StateRequest { List = "shop" }, flock.Now).Instances.Count);
+        flock.Run(5);
+        Assert.Empty(flock.Running("web1"));
+    }
+
+    [Fact]
     public void A_node_that_returns_within_the_grace_loses_nothing_even_if_it_was_the_leader()
     {
         var flock = Started(3, Web + Ledger);

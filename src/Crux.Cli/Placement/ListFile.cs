@@ -39,6 +39,9 @@ internal sealed record ListFile(string Path, string Name, string Text)
         Demand(client.Run, List.Errors);
         if (!NameRules.Holds(Name))
             throw new Failure(ExitCode.Usage, $"A list is named after its file, and '{Name}' can't be a name. Rename the file: use {NameRules.InWords}.");
+        // More likely a truncated file than a wish to stop everything.
+        if (List.Services.Count == 0)
+            throw new Failure(ExitCode.No, $"{Path} has no 'run' statement; nothing was changed. To stop all that the list runs, use 'crux delete {Name}'.");
         var body = new ListBody { Version = ListFormat.Version, Name = Name, Source = Text };
         var errors = new List<KhanError>();
         foreach (var service in List.Services.Where(service => !service.Program.IsInstalled))

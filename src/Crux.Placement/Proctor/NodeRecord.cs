@@ -14,6 +14,9 @@ internal sealed class NodeRecord(NodeId id)
     /// <summary>The reported instances by id.</summary>
     public Dictionary<string, InstanceReport> Reported { get; private set; } = [];
 
+    /// <summary>The list of each reported instance. A dean no longer tells it once the instance is being stopped.</summary>
+    public Dictionary<string, string> Lists { get; private set; } = [];
+
     /// <summary>The node's share, by id.</summary>
     public SortedDictionary<string, Assignment> Assigned { get; } = new(StringComparer.Ordinal);
 
@@ -30,6 +33,7 @@ internal sealed class NodeRecord(NodeId id)
             return false;
         Report = report;
         Reported = report.Instances.DistinctBy(instance => instance.Status.Id).ToDictionary(instance => instance.Status.Id);
+        Lists = Reported.ToDictionary(it => it.Key, it => it.Value.Assignment?.List ?? Lists.GetValueOrDefault(it.Key, ""));
         return true;
     }
 

@@ -44,6 +44,10 @@ public sealed class ReleasedFilesTests
         Assert.Equal(
             ["allow fixture/batch", "allow fixture/web", "deny fixture/spy", "deny fixture/thief"],
             Rows(rules, "rules", "effect", "from").Where(rule => rule.Contains(" fixture/", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
+
+        // That release had no group info.
+        await AskAsync(node, "info", "put", "greeting", "hello");
+        Assert.Equal("hello", (await AskAsync(node, "info", "get", "greeting")).GetProperty("value").GetString());
     }
 
     // Git doesn't keep file modes, and Crux refuses secrets that other users can read.

@@ -36,8 +36,9 @@ public sealed class OperatorPathTests
 
         await flock.CruxAsync("apply", flock.Write("shop.khan", Shop[..Shop.IndexOf("run idle1", StringComparison.Ordinal)]), "--wait");
         Assert.Equal((0, 3), (flock.Pids("/bin/sleep 7002").Count, flock.Pids("/bin/sleep 7001").Count));
+        Assert.Contains("has no 'run' statement", await flock.CruxAsync(1, "apply", flock.Write("shop.khan", "")));
         await flock.CruxAsync("delete", "shop", "--wait");
-        await Eventually.HoldsAsync(RunningFlock.Limit, () => flock.Pids("/bin/sleep").Count == 0 ? null : "Instances still run.", TestContext.Current.CancellationToken);
+        Assert.Empty(flock.Pids("/bin/sleep"));
         Assert.Contains("got `id`", await flock.CruxAsync("logs", "hello1"));
     }
 
