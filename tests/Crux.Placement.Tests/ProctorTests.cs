@@ -165,6 +165,58 @@ public sealed class ProctorTests
     }
 
     [Fact]
+    public void A_refused_version_of_a_service_with_a_fixed_port_costs_only_one_instance()
+    {
+        const string Proxy = "run proxy1 x3 {\nexec \"/proxy\"\nport https = 443\n}";
+        var flock = Started(3, Proxy);
+        flock.Nodes.ForEach(node => node.Refusal = "No such program");
+        flock.Invariant = () => Assert.InRange(flock.Serving("proxy1"), 2, 3);
+        flock.Apply(Proxy.Replace("/proxy", "/typo"));
+        flock.Run(120);
+        Assert.Equal(1, flock.State.Services[0].Unplaced);
+    }
+
+    [Theory]
+    [InlineData("memory 128GiB")]
+    [InlineData("port http = 80")]
+    public void A_service_that_asks_for_more_pushes_out_no_other(string more)
+    {
+        const string Api = "run api1 on all {\nexec \"/api\"\nmemory 128MiB\nport http = 80\n}\n";
+        var flock = Started(3, Api + Web);
+        flock.Invariant = () => Assert.Equal((3, 4), (flock.Serving("api1"), flock.Serving("web1")));
+        flock.Apply(Api + $"run web1 x4 {{\nexec \"/web\"\n{more}\n}}");
+        flock.Run(20);
+    }
+
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void An_instance_that_is_slow_to_stop_gets_its_time_and_never_overlaps_an_exclusive_one(bool before, bool after)
+    {
+        var flock = Started(2, before ? Ledger : Ledger.Replace("exclusive", ""));
+        var pids = flock.Pids("ledger1");
+        flock.Nodes[0].IgnoresStop = true;
+        flock.Apply((after ? Ledger : Ledger.Replace("exclusive", "")).Replace("/ledger", "/new"));
+        flock.Invariant = () => Assert.Equal(pids, flock.Pids("ledger1"));
+        flock.Run(60);
+        (flock.Nodes[0].IgnoresStop, flock.Invariant) = (false, () => { });
+        flock.Run(6);
+        Assert.Single(flock.Pids("ledger1").Except(pids));
+    }
+
+    [Fact]
+    public void A_machine_that_shuts_down_keeps_its_share()
+    {
+        var flock = Started(1, Web);
+        var share = flock.Nodes[0].Dean.Share!.Stored.Assignments;
+        flock.Nodes[0].BeginShutdown();
+        flock.Run(30);
+        Assert.Empty(flock.Running("web1"));
+        Assert.Equal(share, flock.Nodes[0].Dean.Share!.Stored.Assignments);
+    }
+
+    [Fact]
     public void A_service_starts_only_after_those_that_it_names_serve()
     {
         var flock = Started(3, "run db1 x4 { exec \"/crash\" }\nrun web1 after 50% of db1 { exec \"/web\" }");

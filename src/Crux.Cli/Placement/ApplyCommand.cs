@@ -33,6 +33,6 @@ internal static class ApplyCommand
         var document = SignedDocument.Sign(key, ListFormat.Kind, $"{flock.Bloc}/{flock.Flock}", body.ToByteArray());
         var reply = await client.Calls.ApplyAsync(new ApplyRequest { Document = ByteString.CopyFrom(document) }, client.Options(cancellationToken));
         var done = reply.Changed ? $"Applied the list '{file.Name}', with {PlacementText.Count(file.List.Services.Count, "service")}." : $"The list '{file.Name}' is unchanged.";
-        return await waiting.FinishAsync(client, reply, done, waits, new StateRequest { List = file.Name }, WaitVerdict.OfServices, cancellationToken);
+        return await waiting.FinishAsync(client, reply, done, waits, new StateRequest { List = file.Name }, state => WaitVerdict.OfServices(state, file.List.Services.Count), cancellationToken);
     }
 }

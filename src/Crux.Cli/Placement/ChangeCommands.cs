@@ -18,8 +18,7 @@ internal static class ChangeCommands
             var name = ListsCommand.NameOf(client.Run.Parsed.GetValue(list)!);
             var reply = await client.Calls.DeleteAsync(new NameRequest { Name = name }, client.Options(stop));
             return await waiting.FinishAsync(
-                client, reply, $"Deleted the list '{name}'.", waiting.IsAsked(client.Run), new StateRequest { List = name },
-                state => new WaitVerdict(state.Instances.Count == 0, $"{PlacementText.Count(state.Instances.Count, "instance")} left"), stop);
+                client, reply, $"Deleted the list '{name}'.", waiting.IsAsked(client.Run), new StateRequest { List = name }, WaitVerdict.OfDeletion, stop);
         }));
         return command;
     }
@@ -34,7 +33,7 @@ internal static class ChangeCommands
         {
             var name = client.Run.Parsed.GetValue(service)!;
             var reply = await client.Calls.RestartAsync(new NameRequest { Name = name }, client.Options(stop));
-            return await waiting.FinishAsync(client, reply, $"Restarting {name}.", waiting.IsAsked(client.Run), new StateRequest { Service = name }, WaitVerdict.OfServices, stop);
+            return await waiting.FinishAsync(client, reply, $"Restarting {name}.", waiting.IsAsked(client.Run), new StateRequest { Service = name }, state => WaitVerdict.OfServices(state, 1), stop);
         }));
         return command;
     }

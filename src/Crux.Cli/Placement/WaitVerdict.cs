@@ -16,8 +16,11 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
     public bool MayPass { get; init; }
 
     /// <summary>Done when each service has all its instances ready, and everything that they replace has exited.</summary>
-    public static WaitVerdict OfServices(PlacementState state)
+    /// <param name="expected">How many services the state must have.</param>
+    public static WaitVerdict OfServices(PlacementState state, int expected)
     {
+        if (state.Services.Count < expected)
+            return new WaitVerdict(false, "") { Problem = "Proctor does not have these services: the list was changed meanwhile, or the leader's fulcrum is too old to read it. See 'crux lists'." };
         var names = state.Services.Select(service => service.Name).ToHashSet();
         var instances = state.Instances.Where(instance => instance.List != InstanceStates.LocalList).ToList();
         var (ready, wanted, old) = (state.Services.Sum(service => service.Ready), state.Services.Sum(service => service.Wanted), instances.Count(instance => instance.Outdated));
@@ -29,6 +32,15 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
             return verdict with { MayPass = true, Problem = $"{PlacementText.Shortfall(homeless.Name, homeless.Wanted, homeless.Unplaced, homeless.Rules)} See 'crux why {homeless.Name}'." };
         return state.Services.FirstOrDefault(service => service is { Refusal.Length: > 0, WaitsFor.Length: > 0 }) is { } refused
             ? verdict with { MayPass = true, Problem = $"A node refuses {refused.Name}: {refused.Refusal} See 'crux why {refused.Name}'." }
+            : verdict;
+    }
+
+    /// <summary>Done when every process of a deleted list has exited.</summary>
+    public static WaitVerdict OfDeletion(PlacementState state)
+    {
+        var verdict = new WaitVerdict(state.Instances.Count == 0, $"{PlacementText.Count(state.Instances.Count, "instance")} left");
+        return state.Instances.FirstOrDefault(instance => instance.State == InstanceStates.Unknown) is { } away
+            ? verdict with { Problem = $"{away.Node} is away, so {PlacementText.Label(away)} may still run. It is stopped when that node returns." }
             : verdict;
     }
 

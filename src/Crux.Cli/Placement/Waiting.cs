@@ -61,6 +61,8 @@ internal sealed class Waiting(string until)
                 if (verdict.IsDone)
                     terminal.Out.WriteLine($"Done: {verdict.Progress}.");
             });
+            foreach (var service in state.Services.Where(service => service.Wanted == 0))
+                run.Warn($"{service.Name} has no instance, because its count is 0 or its set has no node. See 'crux why {service.Name}'.");
             return verdict.IsDone ? ExitCode.Ok : run.Fail(ExitCode.No, verdict.Problem!);
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)

@@ -8,6 +8,9 @@ namespace Crux.Khan.Planning;
 /// <param name="Present">Where instances are now. Of several slots with one service and index, the first that is still allowed is kept.</param>
 public sealed record PlanInput(IReadOnlyList<Service> Services, IReadOnlyList<PlanNode> Nodes, IReadOnlyList<Slot> Present)
 {
+    /// <summary>What the present instances of an earlier statement reserve. The others reserve what their statement says.</summary>
+    public IReadOnlyDictionary<Slot, ProgramSettings> Outdated { get; init; } = new Dictionary<Slot, ProgramSettings>();
+
     /// <summary>Nodes that recently refused a service, and get no new instance of it for now.</summary>
     public IReadOnlyList<(string Service, NodeId Node, string Reason)> Refusals { get; init; } = [];
 

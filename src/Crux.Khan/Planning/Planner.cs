@@ -32,7 +32,7 @@ public static class Planner
         void Reserve(Service service, int sign)
         {
             foreach (var slot in present[service.Name].DistinctBy(slot => slot.Index))
-                nodes.Reserve(nodes.IndexOf(slot.Node), service.Program, sign);
+                nodes.Reserve(nodes.IndexOf(slot.Node), input.Outdated.GetValueOrDefault(slot, service.Program), sign);
         }
     }
 }

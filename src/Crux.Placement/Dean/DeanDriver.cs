@@ -50,7 +50,7 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, NodeCont
     public async Task ExtendLeasesAsync(LeaseGrant grant, CancellationToken cancellationToken)
     {
         var until = Instant.Min(new Instant(grant.SentTicks), node.Clock.Now()) + LeaseBook.Length;
-        foreach (var id in grant.Ids.Where(IsWanted))
+        foreach (var id in grant.Ids)
             await AskPicketAsync(id, () => _picket.ExtendLeaseAsync(id, until, cancellationToken));
     }
 

@@ -74,7 +74,7 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
                 Status = isStarted ? status : new InstanceStatus { Id = spec.Id, Instance = spec.Instance, Index = spec.Index, Reason = refusal.Length > 0 ? refusal : FindUnmet(instance) ?? PendingReason(spec) },
                 Started = isStarted,
                 Assignment = instance.Assignment,
-                Refusal = isStarted ? "" : refusal,
+                Refusal = isStarted || MayPass(spec.Id, hasRunHere: status is not null) ? "" : refusal,
                 Local = instance.Assignment is null,
             });
         }
@@ -84,6 +84,9 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
             .Select(status => new InstanceReport { Status = status, Started = true, Local = LocalList.Owns(status.Id) }));
         return reports;
     }
+
+    // A machine that is shutting down, or whose launcher is restarting, must keep its share: proctor would take a refused instance away.
+    private bool MayPass(string id, bool hasRunHere) => hasRunHere && _starts.GetValueOrDefault(id)?.Delay < MaxRetryDelay;
 
     private static string PendingReason(InstanceSpec spec) => spec.Artifact.Length > 0 ? "fetching its files" : "";
 

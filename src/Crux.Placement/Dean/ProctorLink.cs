@@ -1,4 +1,5 @@
 using Crux.Node.Systems;
+using Crux.Picket;
 using Crux.Store;
 using Grpc.Core;
 
@@ -66,7 +67,7 @@ internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<
         while (true)
         {
             var report = dean.Report(await readInventory(cancellationToken));
-            var needsLease = report.Instances.Any(instance => instance.Assignment is { Exclusive: true });
+            var needsLease = report.Instances.Any(instance => instance is { Assignment.Exclusive: true } or { Status.Phase: InstancePhase.Stopping });
             if (needsLease || last is null || !report.Instances.Equals(last.Instances) || !report.Inventory.Equals(last.Inventory))
             {
                 report.SentTicks = node.Clock.Now().Ticks;

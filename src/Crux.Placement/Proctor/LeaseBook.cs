@@ -17,14 +17,25 @@ internal sealed class LeaseBook(Instant inheritedUntil)
     /// <summary>Answers a node's report with the ids whose lease is granted or renewed.</summary>
     public List<string> Grant(NodeRecord node, Instant now)
     {
+        var granted = new List<string>();
         foreach (var (service, holder) in _holders.ToList())
         {
+            var report = node.Reported.GetValueOrDefault(holder.Id);
             if (holder.Until <= now)
+            {
                 _holders.Remove(service);
-            else if (holder.Node == node.Id && HasEnded(node.Reported.GetValueOrDefault(holder.Id)))
+            }
+            else if (holder.Node == node.Id && HasEnded(report))
+            {
                 _holders[service] = holder with { Id = "", Until = Instant.Max(now, inheritedUntil) };
+            }
+            else if (holder.Node == node.Id && report is { Assignment: null, Status.Phase: InstancePhase.Stopping })
+            {
+                // So that it gets all of its 'stop within'.
+                _holders[service] = holder with { Until = now + Expiry };
+                granted.Add(holder.Id);
+            }
         }
-        var granted = new List<string>();
         foreach (var (id, assignment) in node.Assigned)
         {
             if (!assignment.Exclusive || node.Reported.GetValueOrDefault(id) is not { Started: true, Assignment: not null } report)

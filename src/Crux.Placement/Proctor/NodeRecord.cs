@@ -14,8 +14,11 @@ internal sealed class NodeRecord(NodeId id)
     /// <summary>The reported instances by id.</summary>
     public Dictionary<string, InstanceReport> Reported { get; private set; } = [];
 
-    /// <summary>The list of each reported instance. A dean no longer tells it once the instance is being stopped.</summary>
-    public Dictionary<string, string> Lists { get; private set; } = [];
+    /// <summary>The assignment of each reported instance. A dean no longer tells it once the instance is being stopped.</summary>
+    public Dictionary<string, Assignment?> Origins { get; private set; } = [];
+
+    /// <summary>The assignments that may have a process, those that are being stopped included.</summary>
+    public IEnumerable<Assignment> Live => Origins.Where(it => StateOf(it.Key) != InstanceStates.Stopped).Select(it => it.Value).OfType<Assignment>().Concat(Assigned.Values);
 
     /// <summary>The node's share, by id.</summary>
     public SortedDictionary<string, Assignment> Assigned { get; } = new(StringComparer.Ordinal);
@@ -33,7 +36,7 @@ internal sealed class NodeRecord(NodeId id)
             return false;
         Report = report;
         Reported = report.Instances.DistinctBy(instance => instance.Status.Id).ToDictionary(instance => instance.Status.Id);
-        Lists = Reported.ToDictionary(it => it.Key, it => it.Value.Assignment?.List ?? Lists.GetValueOrDefault(it.Key, ""));
+        Origins = Reported.ToDictionary(it => it.Key, it => it.Value.Assignment ?? Origins.GetValueOrDefault(it.Key));
         return true;
     }
 

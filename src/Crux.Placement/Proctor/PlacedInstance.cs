@@ -1,8 +1,16 @@
+using Crux.Khan.Model;
+using Crux.Khan.Planning;
+
 namespace Crux.Placement.Proctor;
 
 /// <summary>An assignment, its node, and its state as one of <see cref="InstanceStates"/>.</summary>
 internal sealed record PlacedInstance(NodeId Node, Assignment Assignment, string State)
 {
+    public Slot Slot => new(Assignment.Service, Assignment.Index, Node);
+
+    /// <summary>The resources that it holds.</summary>
+    public ProgramSettings Reserved => new() { CpuMillis = Assignment.CpuMillis, MemoryBytes = Assignment.MemoryBytes, Ports = [.. Assignment.FixedPorts.Select(port => ("", port))] };
+
     public bool IsServing => State == InstanceStates.Serving;
 
     /// <summary>Serving, or finished as its restart policy allows.</summary>

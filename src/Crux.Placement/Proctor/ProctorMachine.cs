@@ -97,12 +97,13 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Instant began)
     public PlanInput InputFor(Intent wanted, Instant now)
     {
         var digests = wanted.Services.ToDictionary(service => service.Name, service => service.Digest);
-        var present = Instances().OrderBy(instance => instance.Assignment.Digest != digests.GetValueOrDefault(instance.Assignment.Service));
+        var isOutdated = Instances().ToLookup(instance => instance.Assignment.Digest != digests.GetValueOrDefault(instance.Assignment.Service));
         return new PlanInput(
             [.. wanted.Services.Select(service => service.Statement)],
             [.. _nodes.Values.Select(node => node.ForPlanner(wanted.Drains.ContainsKey(node.Id)))],
-            [.. present.Select(instance => new Slot(instance.Assignment.Service, instance.Assignment.Index, instance.Node))])
+            [.. isOutdated[false].Concat(isOutdated[true]).Select(instance => instance.Slot)])
         {
+            Outdated = isOutdated[true].DistinctBy(instance => instance.Slot).ExceptBy(isOutdated[false].Select(it => it.Slot), it => it.Slot).ToDictionary(it => it.Slot, it => it.Reserved),
             Refusals = _refusals.Active(now),
         };
     }
@@ -146,10 +147,13 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Instant began)
         var plans = Planner.Plan(InputFor(Intent, now) with { MaxRebalanceMoves = moves });
         var wanted = plans.ToDictionary(plan => plan.Service.Name, plan => plan.Wanted);
         var services = plans.Select(plan => new Reconciler(listed[plan.Service.Name], plan, Intent.Restarts.GetValueOrDefault(plan.Service.Name))).ToList();
+        var live = _nodes.Values.SelectMany(node => node.Live).ToLookup(assignment => assignment.Service);
+        var refusals = _refusals.Active(now).ToLookup(refusal => refusal.Service);
         foreach (var service in services)
         {
             var name = service.Service.Name;
-            service.Run(instances[name], FindUnmet(service.Plan.Service, instances, wanted), node => _refusals.Find(name, node, now) is { } reason ? $"a node that refused it: {reason}" : null, Intent.Drains.ContainsKey);
+            var refusedBy = refusals[name].ToDictionary(refusal => refusal.Node, refusal => refusal.Reason);
+            service.Run(instances[name], live[name], FindUnmet(service.Plan.Service, instances, wanted), refusedBy, Intent.Drains.ContainsKey);
         }
         (Planned, Services) = (Intent, services);
         IsBalanced = !IsHolding && replacing == 0 && plans.All(plan => plan.Rebalanced == 0);
@@ -187,6 +191,8 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Instant began)
         Restart = Intent.Restarts.GetValueOrDefault(service.Name),
         Exclusive = service.Statement.Program.IsExclusive,
         FixedPorts = { service.Statement.Program.FixedPorts },
+        CpuMillis = service.Statement.Program.CpuMillis,
+        MemoryBytes = service.Statement.Program.MemoryBytes,
     };
 
     private Share TakeShare(NodeRecord node, Dictionary<string, ListedService> listed)

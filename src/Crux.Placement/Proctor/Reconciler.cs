@@ -13,7 +13,7 @@ internal sealed class Reconciler(ListedService service, ServicePlan plan, long r
     private const int ReplacedFraction = 4;
 
     private readonly List<(Slot Slot, List<PlacedInstance> Old)> _missing = [];
-    private int _starting;
+    private int _unavailable;
 
     public ListedService Service => service;
 
@@ -33,15 +33,31 @@ internal sealed class Reconciler(ListedService service, ServicePlan plan, long r
     public string WaitsFor { get; private set; } = "";
 
     /// <param name="instances">The service's assignments, the newest first.</param>
+    /// <param name="live">Its assignments that may have a process, those that are being stopped included.</param>
     /// <param name="unmet">The <c>after</c> condition that does not hold, in words; null if all do.</param>
-    /// <param name="refusalOf">Why a node is not to be asked again yet; null if it may be.</param>
-    public void Run(IEnumerable<PlacedInstance> instances, string? unmet, Func<NodeId, string?> refusalOf, Func<NodeId, bool> isDraining)
+    /// <param name="refusals">The nodes that are not to be asked again yet, with their reasons.</param>
+    public void Run(IEnumerable<PlacedInstance> instances, IEnumerable<Assignment> live, string? unmet, Dictionary<NodeId, string> refusals, Func<NodeId, bool> isDraining)
     {
+        // An instance that was refused and has no other node is as unavailable as one that is starting.
+        _unavailable = Math.Min(plan.Unplaced, refusals.Count);
+        // The lease separates only instances that are both exclusive.
+        var changesExclusive = live.Any(assignment => assignment.Exclusive != plan.Service.Program.IsExclusive);
         var byIndex = instances.GroupBy(instance => instance.Assignment.Index).ToDictionary(group => group.Key, group => group.ToList());
         foreach (var slot in plan.Slots)
             Compare(slot, byIndex.Remove(slot.Index, out var present) ? present : []);
-        foreach (var (slot, old) in _missing)
-            Fill(slot, old, unmet ?? refusalOf(slot.Node));
+        foreach (var (slot, old) in _missing.OrderBy(it => it.Old.Exists(instance => instance.IsServing)))
+        {
+            var obstacle = unmet ?? (refusals.TryGetValue(slot.Node, out var reason) ? $"a node that refused it: {reason}" : null);
+            if (obstacle is null && changesExclusive)
+            {
+                WaitsFor = "its old instances to exit";
+                Retire(old, _ => false);
+            }
+            else
+            {
+                Fill(slot, old, obstacle);
+            }
+        }
         foreach (var (index, surplus) in byIndex.OrderBy(pair => pair.Key))
         {
             // An instance whose replacement has no node keeps serving.
@@ -64,18 +80,18 @@ internal sealed class Reconciler(ListedService service, ServicePlan plan, long r
         if (current.IsReady)
             Ready++;
         else
-            _starting++;
+            _unavailable++;
         Retire(present.Where(instance => instance != current), instance => !current.IsReady && CanOverlap(instance, slot));
     }
 
     private void Fill(Slot slot, List<PlacedInstance> old, string? obstacle)
     {
-        if (old.Exists(instance => instance.IsServing) && _starting >= Math.Max(1, plan.Wanted / ReplacedFraction))
-            obstacle ??= "the instances that are starting to serve, before more are replaced";
+        if (old.Exists(instance => instance.IsServing) && _unavailable >= Math.Max(1, plan.Wanted / ReplacedFraction))
+            obstacle ??= "its other instances to serve, before more are replaced";
         if (obstacle is null)
         {
             Starts.Add(slot);
-            _starting++;
+            _unavailable++;
         }
         else
         {

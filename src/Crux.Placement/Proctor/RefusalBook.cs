@@ -24,8 +24,6 @@ internal sealed class RefusalBook
         }
     }
 
-    public string? Find(string service, NodeId node, Instant now) => _refusals.TryGetValue((service, node), out var refusal) && refusal.Until > now ? refusal.Reason : null;
-
     public List<(string Service, NodeId Node, string Reason)> Active(Instant now) =>
         [.. _refusals.Where(it => it.Value.Until > now).Select(it => (it.Key.Service, it.Key.Node, it.Value.Reason))];
 

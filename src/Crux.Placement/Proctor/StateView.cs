@@ -60,7 +60,7 @@ internal static class StateView
             if (node.AwaySince is not null && instance.State != InstanceStates.Stopped)
                 instance.State = InstanceStates.Unknown;
             var service = report.Local ? null : services.GetValueOrDefault(instance.Name);
-            instance.List = service?.Service.List ?? (instance.List.Length > 0 ? instance.List : node.Lists.GetValueOrDefault(report.Status.Id, ""));
+            instance.List = service?.Service.List ?? node.Origins.GetValueOrDefault(report.Status.Id)?.List ?? instance.List;
             instance.Outdated = !report.Local && (!node.Assigned.ContainsKey(report.Status.Id) || service?.Outdated.Contains(report.Status.Id) == true);
             yield return instance;
         }

@@ -25,6 +25,9 @@ internal sealed class SimulatedNode(int number)
     /// <summary>Why picket refuses every start; empty if it doesn't.</summary>
     public string Refusal { get; set; } = "";
 
+    /// <summary>Whether processes outlast SIGTERM, as slow ones do.</summary>
+    public bool IgnoresStop { get; set; }
+
     public int StartRequests { get; private set; }
 
     public IEnumerable<InstanceStatus> Running => _processes.Values.Select(it => it.Status).Where(status => status.Pid != 0);
@@ -33,6 +36,14 @@ internal sealed class SimulatedNode(int number)
     {
         (IsPowered, Dean) = (false, new DeanMachine(Dean.Share, []));
         _processes.Clear();
+    }
+
+    /// <summary>What the launcher does when the machine shuts down, while the daemon still runs.</summary>
+    public void BeginShutdown()
+    {
+        Refusal = "The machine is shutting down.";
+        foreach (var process in _processes.Values)
+            process.Status.Phase = InstancePhase.Stopping;
     }
 
     public void PowerOn() => IsPowered = true;
@@ -52,6 +63,7 @@ internal sealed class SimulatedNode(int number)
         {
             (status.Phase, status.Pid) = status.Phase switch
             {
+                InstancePhase.Stopping when IgnoresStop && (!spec.Exclusive || lease > now) => (InstancePhase.Stopping, status.Pid),
                 InstancePhase.Stopping or InstancePhase.Stopped => (InstancePhase.Stopped, 0),
                 _ when spec.Exclusive && lease <= now => (InstancePhase.NoLease, 0),
                 _ when spec.Command[0].Parts[0].Literal == "/crash" => (InstancePhase.Backoff, 0),
