@@ -39,7 +39,7 @@ internal sealed class BeatDriver(ReeveLink link, Task ready, ServiceReporter rep
     }
 
     /// <summary>Whether the first registration is under way and nothing has gone wrong.</summary>
-    public bool IsStarting => Problem == NoAnswerYet && link.Time.GetElapsedTime(_start) < StartLimit;
+    public bool IsStarting => Problem == NoAnswerYet && link.Time.GetElapsedTime(_start) < StartLimit && File.Exists(link.Socket);
 
     /// <summary>Names the flock once the node has.</summary>
     public string FlockId { get; private set; } = "";

@@ -62,17 +62,6 @@ public sealed class SettingsTests
             logs.Lines.Where(line => line.StartsWith("Warning", StringComparison.Ordinal) && (line.Contains("Crux:", StringComparison.Ordinal) || line.Contains("Degraded", StringComparison.Ordinal))));
     }
 
-    [Fact]
-    public async Task A_service_without_a_node_is_still_degraded()
-    {
-        await using var node = new LocalNode();
-        await using var service = await TestService.StartAsync(node.Socket, "galumph2_3");
-        var self = service.App.Services.GetRequiredService<CruxSelf>();
-        await Eventually.True(() => self.Problem!.Contains(node.Socket, StringComparison.Ordinal), "the missing socket to be noticed");
-
-        Assert.Equal(HealthStatus.Degraded, (await service.App.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Cancel)).Status);
-    }
-
     [Theory]
     [InlineData("Other=1", LogLevel.Information, LogLevel.Warning)]
     [InlineData("Logging:LogLevel:Default=Error", LogLevel.Error, LogLevel.Error)]

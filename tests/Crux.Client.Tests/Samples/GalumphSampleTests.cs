@@ -8,7 +8,7 @@ public sealed class GalumphSampleTests
     public async Task The_sample_runs_as_its_guide_says_each_program_a_process_of_its_own()
     {
         await using var flock = new RunningProgram("src/Crux.Daemon", "fulcrum", null, "up", "--nodes", "1", "--keep");
-        var socket = (await flock.LineAsync(Export)).Split(Export)[1].Trim();
+        var socket = (await flock.LineAsync(Export)).Split(Export)[1].Split(' ')[0];
         await using var old = Server("3", socket);
         await old.LineAsync("Registered with node1 as galumph2_3.");
         await using var client = new RunningProgram("samples/Galumph/Galumph.Client", "Galumph.Client", socket, "2000", "10");
