@@ -13,7 +13,7 @@ internal sealed class ClaimedAuthority : IDisposable
     public ClaimedAuthority(GetAuthorityReply reply)
     {
         if (!NameRules.Holds(reply.Bloc) || !NameRules.Holds(reply.Flock))
-            throw new Failure(ExitCode.Refused, "The node calls its flock what no flock can be called. Give the command to another one.");
+            throw new Failure(ExitCode.Refused, "The node reports an invalid flock name. Run the command on another node.");
         (Reply, _signatures) = (reply, new OrderSignatures(reply.OperatorKey.Memory));
         Flock = $"{reply.Bloc}/{reply.Flock}/{(reply.Lineage.Length == Id128.SizeBytes ? Id128.Read(reply.Lineage.Span) : 0)}";
         _orders = [.. reply.Orders.Select(raw => OperatorOrder.TryRead(raw.Span, out var order) ? order : null).OfType<OperatorOrder>().OrderByDescending(order => order.Sequence)];
@@ -48,8 +48,8 @@ internal sealed class ClaimedAuthority : IDisposable
     {
         var claimed = OperatorOrders.RosterOf(Reply);
         return (RosterOrder is null ? claimed.Operators.IsEmpty : RosterOrder.Payload.Span.SequenceEqual(claimed.ToPayload())) ? claimed
-            : throw new Failure(ExitCode.Refused, $"Nothing was signed: the node names operators ({claimed}), and shows no order of the root key that made them those of this flock. "
-                + "Its fulcrum is older than crux, it is being absorbed, or it lies. Give the command to another member.");
+            : throw new Failure(ExitCode.Refused, $"Nothing was signed: the node names operators ({claimed}), but shows no order of the root key that appointed them. "
+                + "Its fulcrum is older than crux, it is being absorbed, or it is compromised. Run the command on another member.");
     }
 
     public void Dispose() => _signatures.Dispose();

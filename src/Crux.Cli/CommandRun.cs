@@ -177,11 +177,11 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         }
         catch (Exception problem) when (cancellationToken.IsCancellationRequested && node.Taken is { } order && problem is not Failure { ExitCode: ExitCode.Interrupted })
         {
-            throw new Failure(ExitCode.Interrupted, $"Order {order} is taken, and is not undone; the command did not come to its end. See 'crux audit'.");
+            throw new Failure(ExitCode.Interrupted, $"Order {order} was accepted and stays in effect, but the command did not finish. See 'crux audit'.");
         }
         catch (RpcException lost) when (node.Taken is { } order && !OperatorOrders.IsRefusal(lost.StatusCode))
         {
-            throw new Failure(ExitCode.Timeout, $"Order {order} is taken, and is not undone; then the node answered no more, so the command did not come to its end. See 'crux audit' on any member.");
+            throw new Failure(ExitCode.Timeout, $"Order {order} was accepted and stays in effect, but the node stopped answering before the command finished. See 'crux audit' on any member.");
         }
     }
 
@@ -216,9 +216,9 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         StatusCode.PermissionDenied => (ExitCode.Refused, problem.Status.Detail),
         StatusCode.FailedPrecondition => (ExitCode.Refused, problem.Status.Detail),
         StatusCode.Unavailable or StatusCode.Internal when problem.Status.DebugException is not null && Host is { } host => (ExitCode.Refused,
-            $"The node at {host} ended the connection: this key is no operator's there or not any more, too many use it at once, the network broke, or the node is stopping. See 'crux operator list' on a node."),
+            $"The node at {host} ended the connection. Possible causes: it does not accept this operator key, the key has too many connections, the network failed, or the node is stopping. See 'crux operator list' on a node."),
         StatusCode.Unavailable or StatusCode.Internal when problem.Status.DebugException is not null => (ExitCode.Unreachable,
-            $"Behind the socket {SocketPath} nobody speaks as a node does, or it is just stopping. See 'systemctl status fulcrum'."),
+            $"The process on the socket {SocketPath} is not a node, or the node is stopping. See 'systemctl status fulcrum'."),
         StatusCode.Unavailable => (ExitCode.Unreachable, $"The node is stopping: {problem.Status.Detail}. See 'systemctl status fulcrum'."),
         _ => (ExitCode.Refused, $"The node refused: {problem.Status.Detail} ({problem.StatusCode}). See 'journalctl -u fulcrum'."),
     };

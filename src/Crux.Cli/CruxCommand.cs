@@ -35,7 +35,7 @@ internal static class CruxCommand
     /// <summary>The tree of all commands.</summary>
     internal static RootCommand Build(Terminal terminal, GlobalOptions options)
     {
-        var root = new RootCommand("Asks the fulcrum of this machine how it and its flock are.")
+        var root = new RootCommand("Runs programs on a flock and manages it, through this machine's fulcrum daemon or the one at --host.")
         {
             options.Socket,
             options.OperatorKey,

@@ -26,7 +26,7 @@ internal sealed class GlobalOptions
         };
         OperatorKey = new Option<string?>("--operator-key")
         {
-            Description = $"An operator's key: it signs what is ordered, and opens --host; also {OperatorKeyVariable}. It never leaves this machine",
+            Description = $"The operator key that signs changes and authenticates to --host; also {OperatorKeyVariable}. It never leaves this machine",
             HelpName = "FILE",
             Recursive = true,
             DefaultValueFactory = _ => terminal.Variable(OperatorKeyVariable) is { Length: > 0 } path ? path : null,
@@ -40,7 +40,7 @@ internal sealed class GlobalOptions
         };
         NodeId = new Option<string?>("--node-id")
         {
-            Description = "The id that the node behind --host must prove: for the first contact with a flock",
+            Description = "The expected id of the node at --host; needed on first contact with a flock",
             HelpName = "ID",
             Recursive = true,
         };
@@ -69,7 +69,7 @@ internal sealed class GlobalOptions
     public Option<string?> NodeId { get; }
 
     /// <summary>Only of the commands that give orders.</summary>
-    public Option<string[]> Believe { get; } = new("--believe") { Description = "Take the node's word for the one thing that crux doubted under this id", HelpName = "ID" };
+    public Option<string[]> Believe { get; } = new("--believe") { Description = "Sign despite a failed check of the node's answer; the error message gives the ID", HelpName = "ID" };
 
     public Option<bool> Json { get; }
 

@@ -23,7 +23,7 @@ internal static class KeyNameDoubt
             {
                 isUnknown = true;
                 var meant = Typos.Closest(service, answer.Names) is { } close ? $" Did you mean '{close}'?" : answer.Names.Count > 0 ? $" They asked as {string.Join(", ", answer.Names.Take(MaxShown))}{(answer.Names.Count > MaxShown ? ", ..." : "")}." : "";
-                run.Warn($"No process of {NameOf(answer.NodeId)} has asked for keys as '{service}' since its fulcrum started.{meant} If that was a slip, the keys that you meant still count.");
+                run.Warn($"No process of {NameOf(answer.NodeId)} has asked for keys as '{service}' since its fulcrum started.{meant} If the name is wrong, the keys that you meant are still valid.");
             }
             else if (answer.State != KeyNameState.Known)
             {

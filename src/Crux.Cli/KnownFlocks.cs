@@ -9,7 +9,7 @@ namespace Crux.Cli;
 /// <remarks>A line for each: <c>BLOC/NAME/UUID</c>, and the three words of a <see cref="KnownFlock"/>.</remarks>
 internal sealed class KnownFlocks
 {
-    private const string Remedy = "move it away, and give the next order to a node that you trust";
+    private const string Remedy = "move it away, and run the next signed command on a node that you trust";
 
     private readonly string _keyPath;
     private readonly KeyCompanion _file;

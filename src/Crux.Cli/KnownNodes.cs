@@ -47,7 +47,7 @@ internal sealed class KnownNodes
         }
         catch (Failure unkept)
         {
-            return $"{unkept.Message} Take their lines out of it: over --host they are still believed.";
+            return $"{unkept.Message} Take their lines out of it: --host still trusts them.";
         }
     }
 

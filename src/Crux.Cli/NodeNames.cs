@@ -36,7 +36,7 @@ internal static class NodeNames
             {
                 [var one] => NodeId.Read(one.Span),
                 [] when unnamed > 0 => throw new Failure(ExitCode.Refused, $"This node has yet to fetch the names of {unnamed} members, and '{word}' is none of the others: give its id, or ask the leader, which has them all."),
-                [] => throw new Failure(ExitCode.Refused, $"Nobody here is called '{word}': give {InWords}."),
+                [] => throw new Failure(ExitCode.Refused, $"No node is called '{word}': give {InWords}."),
                 _ => throw new Failure(ExitCode.Refused, $"'{word}' fits {fitting.Count} nodes: give an id, {string.Join(" or ", fitting.Select(Words.Hex))}."),
             };
         })];

@@ -18,7 +18,7 @@ internal static class OperatorOrders
         command.Validators.Add(result =>
         {
             if (!options.NamesOperatorKey(result))
-                result.AddError($"This takes an operator's key: name it with --operator-key FILE or {GlobalOptions.OperatorKeyVariable}, NAME.operator of 'crux secret new' or of 'crux operator key'");
+                result.AddError($"This needs an operator key: name it with --operator-key FILE or {GlobalOptions.OperatorKeyVariable}, NAME.operator of 'crux secret new' or of 'crux operator key'");
         });
     }
 
@@ -68,7 +68,7 @@ internal static class OperatorOrders
         {
             throw new Failure(
                 cancellationToken.IsCancellationRequested ? ExitCode.Interrupted : ExitCode.Timeout,
-                $"Order {order.Sequence} was sent, and nobody said whether it was taken: it may hold. 'crux audit' shows whether it does.");
+                $"Order {order.Sequence} was sent but not acknowledged, so it may be in effect. Check with 'crux audit'.");
         }
     }
 

@@ -54,7 +54,7 @@ internal sealed class OrderScrutiny(ClaimedAuthority claimed, KnownFlocks known,
         if (rulesBefore is not null && !claimed.Stands(rulesBefore))
         {
             new Doubt($"the node's rules are by order {rulesBefore.Sequence}, which no present operator of this flock has signed, and all of them would hold everywhere. "
-                + "They are of one who was taken back, or forged. Read them with 'crux trust rules', here and on another member.", rulesBefore.Digest).Raise(believed);
+                + "A removed operator signed them, or they are forged. Read them with 'crux trust rules', here and on another member.", rulesBefore.Digest).Raise(believed);
         }
         var rulesSequence = rulesBefore?.Sequence ?? 0;
         if (order.Kind == OrderKind.Rules && !Yields(order, rulesSequence, _seen.RulesSequence))
@@ -102,6 +102,6 @@ internal sealed class OrderScrutiny(ClaimedAuthority claimed, KnownFlocks known,
         if (shown >= seen)
             return;
         new Doubt($"the node has {(shown == 0 ? $"no {what}" : $"the {what} of order {shown}")}, and this key has seen those of order {seen}, which would be undone. "
-            + "It has not heard of them, they are lost, or it lies. Give the command again in a moment, or to another member.").Raise(believed);
+            + "The node is behind, has lost them, or is compromised. Run the command again in a moment, or on another member.").Raise(believed);
     }
 }

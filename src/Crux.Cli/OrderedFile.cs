@@ -29,7 +29,7 @@ internal sealed class OrderedFile(Terminal terminal) : IDisposable
         if (_path is null || _isTold)
             return;
         if (_mayHold)
-            Paragraph.Write(terminal.Error, terminal, new Cell("!", Tone.Warn), $"Keep {_path}: the order that lets it count was sent, and there is no other copy. 'crux audit' shows whether it was taken.");
+            Paragraph.Write(terminal.Error, terminal, new Cell("!", Tone.Warn), $"Keep {_path}: the order that activates it was sent, and there is no other copy. 'crux audit' shows whether it was taken.");
         else
             File.Delete(_path);
     }

@@ -27,7 +27,7 @@ internal sealed class RemoteNode : IDisposable
         if (_address.Port == 0)
             _address = _address.WithPort(CruxNodeOptions.DefaultPort);
         if (keyPath is null)
-            throw new Failure(ExitCode.Usage, $"A node at a distance wants to know who asks: name your key with --operator-key FILE or {GlobalOptions.OperatorKeyVariable}.");
+            throw new Failure(ExitCode.Usage, $"--host needs authentication: name your key with --operator-key FILE or {GlobalOptions.OperatorKeyVariable}.");
         if (nodeId is not null)
             _pinned = NodeId.TryParse(nodeId, out var id) ? id : throw new Failure(ExitCode.Usage, $"'{nodeId}' is no node's id: 32 hexadecimal digits, as 'crux status' shows them on that machine.");
         _timeout = timeout;
@@ -89,15 +89,15 @@ internal sealed class RemoteNode : IDisposable
     private Failure Explain(Exception problem, NodeId? shown) => problem switch
     {
         AuthenticationException when shown is { } other && _pinned is { } pin => new(ExitCode.Refused,
-            $"At {_address} is node {other}, and not {pin}. If that machine was set up anew, 'crux status' on it shows its id; if not, somebody stands in between."),
+            $"At {_address} is node {other}, and not {pin}. If that machine was set up anew, 'crux status' on it shows its id; if not, someone may be intercepting the connection."),
         AuthenticationException when shown is { } stranger => new(ExitCode.Refused,
             $"At {_address} is node {stranger}, and nothing here says that it is of your flock. Compare that with what 'crux status' shows on the machine, and give it once with --node-id {stranger}: "
             + $"the flock's other nodes are known by it then ({Known.Path})."),
         IOException or SocketException { SocketErrorCode: SocketError.ConnectionReset } when shown is null => new(ExitCode.Unreachable,
-            $"{_address} hangs up before it says who it is. A node does so to a machine whose handshakes were too many or too dear, for up to 75 s after the last: try again then, "
-            + "or try another node. If it stays so, a process of this machine keeps knocking there, or that is no node of Crux."),
+            $"{_address} closed the connection before the TLS handshake. A node rate-limits a machine that made too many or too costly handshakes, for up to 75 s after the last: try again then, "
+            + "or try another node. If this persists, a process on this machine keeps connecting there, or that is not a Crux node."),
         AuthenticationException or IOException => new(ExitCode.Refused,
-            $"Who is at {_address} ends the connection: no node of Crux, or one that this key is no operator for. See 'crux operator list' on a node."),
+            $"{_address} ended the connection: it is not a Crux node, or it does not accept this operator key. See 'crux operator list' on a node."),
         OperationCanceledException => new(ExitCode.Timeout, $"{_address} takes no connection within the time: off, cut off, or a firewall is in between. Try another node, or give it longer with --timeout 30s."),
         SocketException { SocketErrorCode: SocketError.ConnectionRefused } => new(ExitCode.Unreachable, $"Nobody listens at {_address}: fulcrum does not run there, or has another port. See 'crux members' for addresses."),
         _ => new(ExitCode.Unreachable, $"{_address} can't be reached: {problem.Message}."),

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
+using System.Globalization;
 
 namespace Crux.Cli;
 
@@ -9,16 +10,17 @@ internal sealed class TeachingHelp(HelpAction usual) : SynchronousCommandLineAct
 {
     public static readonly IReadOnlyList<(string Line, string Purpose)> RootExamples =
     [
-        ("crux status", "how this node and its flock are"),
-        ("crux lookup galumph2 --why", "who would be called, and why the others not"),
-        ("crux watch", "what happens from now on"),
-        ("crux members --json", "for a program"),
+        ("crux status", "the state of this node and its flock"),
+        ("crux run ./hello.sh --as hello_1 -n 3", "keep three instances of a program running"),
+        ("crux lookup galumph2 --why", "which instance a client would call, and why"),
+        ("crux watch", "stream this node's events"),
+        ("crux members --json", "output for a script"),
     ];
 
     public override int Invoke(ParseResult parseResult)
     {
-        var code = usual.Invoke(parseResult);
         var command = parseResult.CommandResult.Command;
+        var code = command is RootCommand ? InvokeGrouped(parseResult) : usual.Invoke(parseResult);
         var output = parseResult.InvocationConfiguration.Output;
         var examples = command is TaughtCommand taught ? taught.Examples : command is RootCommand ? RootExamples : [];
         if (examples.Count > 0)
@@ -34,6 +36,19 @@ internal sealed class TeachingHelp(HelpAction usual) : SynchronousCommandLineAct
             output.WriteLine("Exit codes: 0 done, 1 the answer is no, 2 usage, 3 no node there, 4 timeout, 5 refused, 130 interrupted");
             output.WriteLine();
         }
+        return code;
+    }
+
+    // The library has no public way to change the sections of its help.
+    private int InvokeGrouped(ParseResult parseResult)
+    {
+        var configuration = parseResult.InvocationConfiguration;
+        var output = configuration.Output;
+        using var standard = new StringWriter(CultureInfo.InvariantCulture);
+        configuration.Output = standard;
+        var code = usual.Invoke(parseResult);
+        configuration.Output = output;
+        output.Write(CommandGroups.Regroup(standard.ToString()));
         return code;
     }
 }

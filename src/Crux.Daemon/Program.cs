@@ -15,7 +15,7 @@ var root = new RootCommand(
       crux secret new mill                 makes mill.flock; put it on every machine, mode 0600
       fulcrum check --flock mill --bloc hall1 --flock-file mill.flock
       fulcrum run   --flock mill --bloc hall1 --flock-file mill.flock
-      fulcrum up                           plays a whole flock on this machine, to see what it does
+      fulcrum up                           runs a demonstration flock on this machine
 
     Settings come from appsettings.json, then CRUX__* in the environment, then flags; the later one wins:
       "Crux": { "FlockFile": "..." }  =  CRUX__FLOCKFILE=...  =  --flock-file ...

@@ -5,8 +5,8 @@ namespace Crux.Architecture.Tests;
 /// <summary>Each claim of docs/security.md has a test behind it, by name.</summary>
 public sealed partial class ClaimTests
 {
-    private const string Document = "docs/security.md";
-    private const string Section = "## The claims, and the test behind each";
+    private const string Document = "docs/security-tests.md";
+    private const string Section = "# Security claims and their tests";
 
     private static readonly string[] Whose =
         ["flock file", "operator's key", "node's key", "service's key, client's key", "hostile node in the flock", "hostile process on a node", "hostile network"];

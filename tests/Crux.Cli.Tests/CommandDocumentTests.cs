@@ -52,23 +52,18 @@ public sealed partial class CommandDocumentTests
             && !list.Contains($"; {path.Split(' ')[^1]} ", StringComparison.Ordinal)).Select(path => $"crux {path}"));
     }
 
-    [Theory]
-    [InlineData("README.md")]
-    [InlineData("CHANGELOG.md")]
-    [InlineData("ARCHITECTURE.md")]
-    [InlineData("deploy/README.md")]
-    [InlineData("docs/cli.md")]
-    [InlineData("docs/security.md")]
-    [InlineData("docs/simulator.md")]
-    [InlineData("docs/testing.md")]
-    [InlineData("docs/up.md")]
-    [InlineData("docs/protocols/flock.md")]
-    [InlineData("docs/protocols/registry.md")]
-    [InlineData("docs/protocols/reeve.md")]
-    public void Every_command_that_a_document_names_is_there(string file)
+    [Fact]
+    public void Every_command_that_a_document_names_is_there()
     {
         var root = Root();
-        Assert.Equal([], Line.Matches(Read(file)).Select(match => match.Groups["words"].Value.Split(' ')).Where(words => !IsThere(root, words)).Select(words => string.Join(' ', words)).Distinct());
+        string[] pages = ["README.md", "CHANGELOG.md", "ARCHITECTURE.md", "deploy/README.md"];
+        var unknown =
+            from file in pages.Select(PathOf).Concat(Directory.GetFiles(PathOf("docs"), "*.md", SearchOption.AllDirectories))
+            from match in Line.Matches(File.ReadAllText(file))
+            let words = match.Groups["words"].Value
+            where !IsThere(root, words.Split(' '))
+            select $"{Path.GetFileName(file)}: crux {words}";
+        Assert.Equal([], unknown.Distinct());
     }
 
     private static bool IsThere(RootCommand root, string[] words)

@@ -10,7 +10,7 @@ public sealed partial class DocumentTests
 {
     private static readonly string Text = File.ReadAllText(Path.Combine(Root(), "docs", "cli.md"));
 
-    [GeneratedRegex(@"^\| `(?<key>[^`]+)` \| (?<type>[a-z ]+) \|", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"^\| `(?<key>[^`]+)`(, `(?<key>[^`]+)`)* \| (?<type>[a-z ]+) \|", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex SchemaRow { get; }
 
     [GeneratedRegex(@"^\| (?<code>\d+) \| `(?<name>\w+)` \|", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
@@ -135,13 +135,27 @@ public sealed partial class DocumentTests
         Assert.True(start >= 0, $"docs/cli.md has no section '{section}'.");
         var end = Text.IndexOf("\n## ", start + 1, StringComparison.Ordinal);
         var body = Text[start..(end < 0 ? Text.Length : end)];
-        var rows = SchemaRow.Matches(body).Select(match => (Key: match.Groups["key"].Value, Type: match.Groups["type"].Value)).ToList();
+        var rows = RowsOf(body).ToList();
         Assert.True(rows.Count > 0, $"docs/cli.md has no schema in section '{section}'.");
         // "SERVICE" stands for the keys of one service, stated once under 'services'.
         return [.. rows.SelectMany(row => row.Type == "service"
-            ? SchemaRow.Matches(Text).Select(match => (Key: match.Groups["key"].Value, Type: match.Groups["type"].Value))
+            ? RowsOf(Text)
                 .Where(it => it.Key.StartsWith("services[].", StringComparison.Ordinal)).Select(it => $"{row.Key}.{it.Key["services[].".Length..]}: {Plain(it.Type)}")
             : [$"{row.Key}: {Plain(row.Type)}"])];
+    }
+
+    // A row may list several keys of one type. A key that starts with a dot has the same parent as the key before it.
+    private static IEnumerable<(string Key, string Type)> RowsOf(string text)
+    {
+        foreach (Match row in SchemaRow.Matches(text))
+        {
+            var key = "";
+            foreach (Capture listed in row.Groups["key"].Captures)
+            {
+                key = listed.Value.StartsWith('.') ? key[..key.LastIndexOf('.')] + listed.Value : listed.Value;
+                yield return (key, row.Groups["type"].Value);
+            }
+        }
     }
 
     private static string Plain(string type) => type switch

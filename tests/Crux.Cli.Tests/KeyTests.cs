@@ -16,7 +16,7 @@ public sealed class KeyTests
         await using var node = await StaticNode.StartAsync();
         Assert.Equal("in use  generation 3, 1h 54m old, epoch 171\nsecret  tag 07a1\n", (await node.RunAsync("key", "show")).Out);
         node.Keys.Now = node.Keys.Now with { IsOutdated = true };
-        Assert.Contains("due     other keys", (await node.RunAsync("key", "show")).Out, StringComparison.Ordinal);
+        Assert.Contains("due     new keys", (await node.RunAsync("key", "show")).Out, StringComparison.Ordinal);
         node.Keys.Now = node.Keys.Now with { Next = 4 };
         Assert.Contains("coming  generation 4: the leader counts who holds it", (await node.RunAsync("key", "show")).Out, StringComparison.Ordinal);
         node.Keys.Now = node.Keys.Now with { Next = 4, Holding = 2, Needed = 3, Missing = [NetAddress.V4(0x0A00_0003, 23123)] };
@@ -209,7 +209,7 @@ public sealed class KeyTests
             Assert.Equal(ExitCode.Ok, (await node.RunAsync("node", "approve", word, "--operator-key", key)).Code);
         Assert.Equal(4, node.Desk.Orders.Count);
         Assert.All(node.Desk.Orders, order => Assert.Equal([StaticNode.Id(77)], OrderNodes.Read(order.Payload.Span)));
-        Assert.Contains("Nobody here is called 'node78'", (await node.RunAsync("node", "revoke", "node78", "--operator-key", key)).Error, StringComparison.Ordinal);
+        Assert.Contains("No node is called 'node78'", (await node.RunAsync("node", "revoke", "node78", "--operator-key", key)).Error, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Ok, (await node.RunAsync("node", "admission", "approve", "--operator-key", key)).Code);
         Assert.Equal([1], node.Desk.Orders[^1].Payload.ToArray());
     }
@@ -242,10 +242,10 @@ public sealed class KeyTests
         var key = node.WriteKey();
         Assert.Contains("--expect N", (await node.RunAsync("node", "admission", "approve", "--operator-key", key)).Out, StringComparison.Ordinal);
         Assert.Contains("--expect N", (await node.RunAsync("node", "list")).Out, StringComparison.Ordinal);
-        Assert.Contains("further identities", (await node.RunAsync("node", "revoke", "node2", "--operator-key", key)).Out, StringComparison.Ordinal);
+        Assert.Contains("may have added other identities", (await node.RunAsync("node", "revoke", "node2", "--operator-key", key)).Out, StringComparison.Ordinal);
         node.Keys.Now = node.Keys.Now with { KnowsMembers = true };
         Assert.DoesNotContain("--expect N", (await node.RunAsync("node", "list")).Out, StringComparison.Ordinal);
-        Assert.DoesNotContain("further identities", (await node.RunAsync("node", "revoke", "node2", "--operator-key", key)).Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("may have added other identities", (await node.RunAsync("node", "revoke", "node2", "--operator-key", key)).Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -321,7 +321,7 @@ public sealed class KeyTests
         Assert.True((await node.RunAsync("status", "--json")).Json.GetProperty("outside").GetBoolean());
         var keys = (await node.RunAsync("key", "show")).Out;
         Assert.Contains("The operator has revoked this node", keys, StringComparison.Ordinal);
-        Assert.DoesNotContain("other keys", keys, StringComparison.Ordinal);
+        Assert.DoesNotContain("new keys", keys, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -352,6 +352,6 @@ public sealed class KeyTests
         node.Keys.Now = new KeyReport { Generation = 3 };
         var warned = (await node.RunAsync("node", "revoke", "node2", "--operator-key", key)).Out;
         Assert.DoesNotContain("no keys of its own", warned, StringComparison.Ordinal);
-        Assert.Contains("until the new generation", warned, StringComparison.Ordinal);
+        Assert.Contains("until the key rotation", warned, StringComparison.Ordinal);
     }
 }

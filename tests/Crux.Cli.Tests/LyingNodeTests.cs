@@ -174,7 +174,7 @@ public sealed class LyingNodeTests : IAsyncLifetime
             "tag" => truth with { Tag = (ushort)~truth.Tag },
             _ => truth with { Payload = truth.Payload[32..] },
         };
-        await RefusesAsync(Root, $"secret replace --out {_folder.At("new.flock")}", "is the new secret");
+        await RefusesAsync(Root, $"secret replace --out {_folder.At("new.flock")}", "contains the new secret");
         Assert.False(File.Exists(_folder.At("new.flock")));
     }
 

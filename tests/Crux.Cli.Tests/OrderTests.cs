@@ -113,13 +113,13 @@ public sealed class OrderTests
         {
             var run = await node.RunAsync([.. command, "--operator-key", key]);
             Assert.Equal(ExitCode.Timeout, run.Code);
-            Assert.Contains("was sent, and nobody said whether it was taken: it may hold. 'crux audit' shows whether it does.", run.Error, StringComparison.Ordinal);
+            Assert.Contains("was sent but not acknowledged, so it may be in effect. Check with 'crux audit'.", run.Error, StringComparison.Ordinal);
         }
     }
 
     /// <summary>It was said that nobody speaks as a node there, and no word of the order.</summary>
     [Theory]
-    [InlineData(0, "is not undone")]
+    [InlineData(0, "stays in effect")]
     [InlineData(4, "For newer keys, give the command again")]
     public async Task An_order_that_was_taken_before_the_node_died_is_said_to_be_taken(uint next, string lesson)
     {
@@ -127,7 +127,7 @@ public sealed class OrderTests
         node.Desk.OnOrder = () => node.Keys.OnRead = () => throw new RpcException(new Status(StatusCode.Unavailable, "The node died."));
         var run = await node.RunAsync("key", "rotate", "--operator-key", node.WriteKey());
         Assert.Equal(ExitCode.Timeout, run.Code);
-        Assert.Contains($"Order {Assert.Single(node.Desk.Orders).Sequence} is taken", run.Error, StringComparison.Ordinal);
+        Assert.Contains($"Order {Assert.Single(node.Desk.Orders).Sequence} was accepted", run.Error, StringComparison.Ordinal);
         Assert.Contains(lesson, run.Error, StringComparison.Ordinal);
     }
 
@@ -142,7 +142,7 @@ public sealed class OrderTests
         node.Keys.Now = node.Keys.Now with { Next = next };
         var run = await Transcript.OfAsync(["--socket", node.Socket, "key", "rotate", "--operator-key", node.WriteKey()], new Dictionary<string, string>(), stop: stop.Token);
         Assert.Equal(ExitCode.Interrupted, run.Code);
-        Assert.Contains($"Order {Assert.Single(node.Desk.Orders).Sequence} is taken. {lesson}", run.Error, StringComparison.Ordinal);
+        Assert.Contains($"Order {Assert.Single(node.Desk.Orders).Sequence} was accepted. {lesson}", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -154,7 +154,7 @@ public sealed class OrderTests
         node.Keys.Now = node.Keys.Now with { Next = 4 };
         var run = await Transcript.OfAsync(["--socket", node.Socket, "secret", "replace", "--out", folder.At("new.flock"), "--operator-key", node.WriteKey()], new Dictionary<string, string>(), stop: stop.Token);
         Assert.Equal(ExitCode.Interrupted, run.Code);
-        Assert.Contains($"Order {Assert.Single(node.Desk.Orders).Sequence} is taken", run.Error, StringComparison.Ordinal);
+        Assert.Contains($"Order {Assert.Single(node.Desk.Orders).Sequence} was accepted", run.Error, StringComparison.Ordinal);
     }
 
     /// <summary>It had printed its success, and said no more.</summary>

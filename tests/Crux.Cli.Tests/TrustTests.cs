@@ -11,7 +11,7 @@ public sealed class TrustTests
     public async Task Where_nobody_said_anything_crux_says_what_that_means()
     {
         await using var node = await StartAsync();
-        Assert.Equal("No operator has said anything yet: every process of the flock may call every service, and the nodes note who does.\n", (await node.RunAsync("trust", "rules")).Out);
+        Assert.Equal("No rules are set: every process of the flock may call every service, and the nodes record the calls.\n", (await node.RunAsync("trust", "rules")).Out);
         var why = await node.RunAsync("trust", "why", "web", "galumph2", "Table");
         Assert.Equal(ExitCode.Ok, why.Code);
         Assert.StartsWith("Yes, though no rule allows it: prod/galumph2 is in mode learn.\n", why.Out, StringComparison.Ordinal);
@@ -108,7 +108,7 @@ public sealed class TrustTests
         await using var node = await StartAsync();
         node.Trust!.Board.Show(new(null, IsMissing: true, NotKept: null));
         Assert.Equal(ExitCode.Refused, (await node.RunAsync("trust", "why", "web", "galumph2")).Code);
-        Assert.DoesNotContain("No operator", (await node.RunAsync("trust", "rules")).Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("No rules are set", (await node.RunAsync("trust", "rules")).Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class TrustTests
         Assert.Contains("Revision 1, order ", accepted.Out, StringComparison.Ordinal);
         Assert.Contains("! Calls to prod/galumph2 that no rule allows are refused from now on.", accepted.Out, StringComparison.Ordinal);
         Assert.Equal(2, (await node.RunAsync("trust", "rules", "--json")).Json.GetProperty("rules").GetArrayLength());
-        Assert.StartsWith("Nothing to propose: what passed on this node, rules speak of.\n", (await node.RunAsync("trust", "learn")).Out, StringComparison.Ordinal);
+        Assert.StartsWith("Nothing to propose: rules already cover every call that passed on this node.\n", (await node.RunAsync("trust", "learn")).Out, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -156,7 +156,7 @@ public sealed class TrustTests
     {
         await using var node = await StartAsync();
         node.Calls.Add(new("prod", "batch"), new("prod", "galumph2_3"), Table, denied: false, passed: false, 12);
-        Assert.Contains("! 1 kind of calls that no rule speaks of was refused, and what is refused is not proposed.", (await node.RunAsync("trust", "learn")).Out, StringComparison.Ordinal);
+        Assert.Contains("! 1 kind of calls that match no rule was refused, and what is refused is not proposed.", (await node.RunAsync("trust", "learn")).Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -207,7 +207,7 @@ public sealed class TrustTests
 
         var turned = await node.RunAsync("trust", "rotate", "webshpo", "--at-once");
         Assert.Equal(ExitCode.No, turned.Code);
-        Assert.Contains("Nobody here has keys as webshpo to replace.", turned.Out, StringComparison.Ordinal);
+        Assert.Contains("No process here has keys as webshpo.", turned.Out, StringComparison.Ordinal);
         Assert.Contains("! No process of node1 has asked for keys as 'webshpo' since its fulcrum started. Did you mean 'webshop'?", turned.Out, StringComparison.Ordinal);
         Assert.False((await node.RunAsync("trust", "rotate", "webshpo", "--json")).Json.GetProperty("known").GetBoolean());
         var known = await node.RunAsync("trust", "rotate", "webshop");
@@ -280,7 +280,7 @@ public sealed class TrustTests
         var key = node.WriteKey();
         foreach (var caller in new[] { "web", "batch" })
             await node.RunAsync("trust", "allow", caller, "galumph2", "--operator-key", key);
-        var listed = (await node.RunAsync("trust", "rules")).Out.Split('\n').Where(line => line.Contains(" allow ", StringComparison.Ordinal)).Select(line => line[..8]).ToList();
+        var listed = (await node.RunAsync("trust", "rules")).Out.Split('\n').Where(line => line.Contains("prod/galumph2", StringComparison.Ordinal)).Select(line => line[..8]).ToList();
         Assert.DoesNotContain("from now on", (await node.RunAsync("trust", "drop", listed[0], "--operator-key", key)).Out, StringComparison.Ordinal);
         Assert.Contains("'crux trust mode strict prod/galumph2'", (await node.RunAsync("trust", "drop", listed[1], "--operator-key", key)).Out, StringComparison.Ordinal);
     }

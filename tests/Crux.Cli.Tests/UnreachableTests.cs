@@ -94,7 +94,7 @@ public sealed class UnreachableTests
         var run = await Transcript.OfAsync("status", "--socket", folder.At("other.sock"));
         await answering;
         Assert.Equal(ExitCode.Unreachable, run.Code);
-        Assert.Contains("nobody speaks as a node does", run.Error, StringComparison.Ordinal);
+        Assert.Contains("is not a node", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -67,6 +67,18 @@ public sealed class UsageTests
     }
 
     [Fact]
+    public async Task Help_lists_every_command_once_under_a_task()
+    {
+        var terminal = new Terminal { Out = TextWriter.Null, Error = TextWriter.Null, Variable = _ => null };
+        var help = (await Transcript.OfAsync("--help")).Out;
+        var lines = help.Split('\n');
+        Assert.All(CruxCommand.Build(terminal, new GlobalOptions(terminal)).Subcommands, command => Assert.Single(lines, line => line.StartsWith($"  {command.Name} ", StringComparison.Ordinal)));
+        Assert.Contains("\nRun programs:\n  run ", help, StringComparison.Ordinal);
+        Assert.Contains("\nOptions:\n  --socket", help, StringComparison.Ordinal);
+        Assert.DoesNotContain("Other commands", help, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Crux_alone_shows_the_help_with_the_exit_codes()
     {
         var run = await Transcript.OfAsync();

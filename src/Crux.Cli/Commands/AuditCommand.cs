@@ -12,7 +12,7 @@ internal static class AuditCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("audit", "Lists the operator's orders that this node has taken, and checks their signatures.")
+        var command = new TaughtCommand("audit", "Lists the signed operator orders that this node accepted, and verifies them.")
         {
             Examples = [("crux audit", "oldest first"), ("crux audit --json | jq '.orders[] | select(.verified | not)'", "what this flock's operator did not sign")],
         };
@@ -42,7 +42,7 @@ internal static class AuditCommand
             {
                 if (orders.Count == 0)
                 {
-                    terminal.Out.WriteLine("The operator has ordered nothing that this node knows of.");
+                    terminal.Out.WriteLine("This node knows of no operator orders.");
                     return;
                 }
                 var table = new TextTable("TAKEN", "SEQUENCE", "SIGNED", "ORDER", "WHAT");
@@ -52,7 +52,7 @@ internal static class AuditCommand
             });
         run.Warn(reply.Problem);
         if (isDisputed)
-            run.Warn($"The node names the root key {claimed.Root}, and {keyPath} has met another: nothing counts as signed. Compare 'crux operator list' on other members.");
+            run.Warn($"The node names the root key {claimed.Root}, and {keyPath} has recorded another, so no order is verified. Compare 'crux operator list' on other members.");
         return orders.TrueForAll(order => order.Verified) ? ExitCode.Ok : ExitCode.No;
     }
 

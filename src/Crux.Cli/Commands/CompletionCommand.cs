@@ -14,11 +14,11 @@ internal static class CompletionCommand
     {
         var shell = new Argument<string>("SHELL") { Description = "bash, zsh or fish" };
         shell.AcceptOnlyFromAmong([.. ShellScript.Shells]);
-        var command = new TaughtCommand("completion", "Prints the script that makes your shell complete crux's words.")
+        var command = new TaughtCommand("completion", "Prints a shell completion script.")
         {
             Examples =
             [
-                ("source <(crux completion bash)", "now; put it into ~/.bashrc for always"),
+                ("source <(crux completion bash)", "this shell; add it to ~/.bashrc to keep it"),
                 ("crux completion zsh > \"${fpath[1]}/_crux\"", "for zsh"),
                 ("crux completion fish > ~/.config/fish/completions/crux.fish", "for fish"),
             ],

@@ -10,10 +10,10 @@ internal static class DoctorCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var address = new Argument<string>("ADDRESS") { Description = "Where a node should be: 10.0.0.2, or 10.0.0.2:23123; or the name of one that is or was a member", Arity = ArgumentArity.ZeroOrOne };
-        var command = new TaughtCommand("doctor", "Says why this node is alone or unwell, or why the one at an address is missing, and what to do.")
+        var address = new Argument<string>("ADDRESS") { Description = "An address (10.0.0.2 or 10.0.0.2:23123), or the name of a current or former member", Arity = ArgumentArity.ZeroOrOne };
+        var command = new TaughtCommand("doctor", "Diagnoses this node, or its connection to another node, and suggests a fix.")
         {
-            Examples = [("crux doctor", "this node"), ("crux doctor 10.0.0.7", "why is that one no member?"), ("crux doctor node7", "where has that one gone, or what is lost on the way to it?"), ("crux doctor 10.0.0.7 --json | jq -r '.findings[].code'", "for a program")],
+            Examples = [("crux doctor", "this node"), ("crux doctor 10.0.0.7", "why is that machine not a member?"), ("crux doctor node7", "why did node7 leave, or does its link lose packets?"), ("crux doctor 10.0.0.7 --json | jq -r '.findings[].code'", "for a program")],
         };
         command.Add(UnsetVariable.Refuse(address));
         command.SetAction((parsed, token) =>

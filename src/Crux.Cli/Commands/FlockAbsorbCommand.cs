@@ -11,10 +11,10 @@ internal static class FlockAbsorbCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var survivor = new Argument<string>("UUID") { Description = "What the flock that survives is sealed as: 'crux flock show' there says it" };
+        var survivor = new Argument<string>("UUID") { Description = "The UUID of the flock that remains, from 'crux flock show' on one of its nodes" };
         var key = options.OperatorKey;
-        var yes = new Option<bool>("--yes") { Description = "Do it; without this, what would be lost is shown and nothing is done" };
-        var command = new TaughtCommand("absorb", "Ends the flock of this node: its nodes give their birth record up and join the sealed flock that is named.")
+        var yes = new Option<bool>("--yes") { Description = "Make the change; without this, only show what would be lost" };
+        var command = new TaughtCommand("absorb", "Dissolves this flock and moves its nodes into another sealed flock.")
         {
             Examples =
             [
@@ -63,7 +63,7 @@ internal static class FlockAbsorbCommand
             keys.NeedsApproval, [.. keys.ShutOut.Select(other => Words.Hex(other.NodeId))]);
         run.Answer(() => answer, screen => Write(answer, screen));
         if (!isNear)
-            run.Warn("That flock was not met of late. Until it is, these nodes take in no newcomer, and nobody can be revoked. See 'crux doctor ADDRESS' with an address of it; 'crux flock seal' takes the order back.");
+            run.Warn("That flock has not been seen recently. Until it is, this flock admits no new node and cannot revoke one. See 'crux doctor ADDRESS' with one of its addresses; 'crux flock seal' cancels the order.");
         if (isMeant)
             return ExitCode.Ok;
         run.Warn("Nothing was done. Run it again with --yes.");
@@ -86,7 +86,7 @@ internal static class FlockAbsorbCommand
     private static void Write(AbsorbJson answer, Terminal terminal)
     {
         terminal.Out.WriteLine($"{(answer.Ordered ? "ends     " : "would end")}  {answer.From}");
-        terminal.Out.WriteLine($"goes into  {answer.Into}{(answer.IsNear ? ", which is near" : ", which was not met of late")}");
+        terminal.Out.WriteLine($"goes into  {answer.Into}{(answer.IsNear ? ", which is near" : ", which has not been seen recently")}");
         terminal.Out.WriteLine($"secret     tag {answer.SecretTag}: they join only if 'crux key show' there says the same");
         terminal.Out.WriteLine($"members    {answer.Members}: each joins anew, and needs approval where that flock asks for it");
         terminal.Out.WriteLine($"services   {answer.Services}: their entries are dropped and registered anew within their next beats");

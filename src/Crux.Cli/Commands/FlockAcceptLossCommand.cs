@@ -12,9 +12,9 @@ internal static class FlockAcceptLossCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var key = options.OperatorKey;
-        var command = new TaughtCommand("accept-loss", "Gives up all members that are unreachable, where no majority is left to do so by itself. One that lives after all joins again.")
+        var command = new TaughtCommand("accept-loss", "Removes all unreachable members when no majority is left to evict them. A removed node that is still alive rejoins.")
         {
-            Examples = [("crux flock accept-loss --operator-key prod.operator", "after half of the machines burnt down; see 'crux members' first")],
+            Examples = [("crux flock accept-loss --operator-key prod.operator", "after losing half of the machines; see 'crux members' first")],
         };
         OperatorOrders.NeedKey(command, options);
         command.SetAction((parsed, token) =>

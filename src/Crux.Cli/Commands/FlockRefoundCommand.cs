@@ -14,8 +14,8 @@ internal static class FlockRefoundCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var key = options.OperatorKey;
-        var yes = new Option<bool>("--yes") { Description = "Do it; without this, what would be done is shown and nothing is done" };
-        var command = new TaughtCommand("refound", "Has others vote where most voters are lost for good, disks and all, so that a leader can be elected again.")
+        var yes = new Option<bool>("--yes") { Description = "Make the change; without this, only show the plan" };
+        var command = new TaughtCommand("refound", "Appoints new voters after a permanent loss of quorum.")
         {
             Examples =
             [
@@ -48,7 +48,7 @@ internal static class FlockRefoundCommand
         run.Answer(() => answer, screen => Write(answer, screen));
         if (isMeant)
             return ExitCode.Ok;
-        run.Warn("Nothing was done. Were they only cut off, or switched off, mend that instead: a leader that they elect meanwhile would act beside this one until the parts meet. If they are lost for good, run it again with --yes.");
+        run.Warn("Nothing was done. If the voters are only partitioned or powered off, restore them instead: they could elect a second leader until the partition heals. If they are permanently lost, run it again with --yes.");
         return ExitCode.No;
     }
 
@@ -60,6 +60,6 @@ internal static class FlockRefoundCommand
         foreach (var voter in answer.Former)
             terminal.Out.WriteLine($"former     {OneLine.Of(voter.Name)} at {OneLine.Of(voter.Address)}: {voter.Presence}{(voter.Presence is "here" or "revoked" ? "" : "; if it comes back, it is a member and votes no more")}");
         terminal.Out.WriteLine($"voters     {OneLine.Of(string.Join(", ", answer.Voters))}");
-        terminal.Out.WriteLine($"terms      from {answer.FirstTerm.ToString(CultureInfo.InvariantCulture)} on: what a leader of the former voters says is refused");
+        terminal.Out.WriteLine($"terms      from {answer.FirstTerm.ToString(CultureInfo.InvariantCulture)} on: a leader elected by the former voters is rejected");
     }
 }

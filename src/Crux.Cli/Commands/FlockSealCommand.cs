@@ -14,9 +14,9 @@ internal static class FlockSealCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var key = options.OperatorKey;
-        var expect = new Option<uint?>("--expect") { Description = "Seal as soon as so many nodes are seen, and not before", HelpName = "N" };
-        var solo = new Option<bool>("--solo") { Description = "Seal this node alone; not while it sees another" };
-        var command = new TaughtCommand("seal", "Seals the flock: its leader writes a birth record, every node puts it on disk, and it never mixes with another sealed flock.")
+        var expect = new Option<uint?>("--expect") { Description = "Wait until this many nodes are members, then seal", HelpName = "N" };
+        var solo = new Option<bool>("--solo") { Description = "Seal a flock of one node; refused while it sees another node" };
+        var command = new TaughtCommand("seal", "Gives the flock a permanent identity. A sealed flock never merges with another sealed flock by itself.")
         {
             Examples =
             [
@@ -31,7 +31,7 @@ internal static class FlockSealCommand
         {
             // By what was written: a value that can't be read has an error of its own, and asking for it here would throw.
             if (result.GetResult(solo) is { Implicit: false } == result.GetResult(expect) is { Implicit: false })
-                result.AddError("Say how many nodes there must be with --expect N, or --solo for this one alone: what is sealed too early leaves the others outside.");
+                result.AddError("Say how many nodes there must be with --expect N, or --solo for this one alone: sealing too early can leave nodes outside.");
             else if (result.GetResult(expect) is { Tokens: [{ Value: "0" }] })
                 result.AddError("--expect is at least 1.");
         });
@@ -68,7 +68,7 @@ internal static class FlockSealCommand
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
-            throw new Failure(ExitCode.Interrupted, $"Order {order.Sequence} stands for ten minutes all the same, and may seal the flock. To change its terms, give another one; follow it with 'crux flock show'.");
+            throw new Failure(ExitCode.Interrupted, $"Order {order.Sequence} stays valid for ten minutes and may still seal the flock. To change its terms, run the command again; follow it with 'crux flock show'.");
         }
         run.Answer(() => FlockJson.Of(sealing), screen => FlockShowCommand.Write(sealing, screen));
         if (!sealing.Uuid.IsEmpty)

@@ -10,9 +10,9 @@ internal static class FlockShowCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("show", "Shows how the flock is sealed, and which others of the same secret are near.")
+        var command = new TaughtCommand("show", "Shows the flock's seal, and other reachable flocks that use the same secret.")
         {
-            Examples = [("crux flock show", "its uuid, and who has it on disk"), ("crux flock show --json | jq '.foreigners[]'", "the strangers")],
+            Examples = [("crux flock show", "its uuid, and who has it on disk"), ("crux flock show --json | jq '.foreigners[]'", "the other flocks")],
         };
         command.SetAction((parsed, token) =>
         {
@@ -53,5 +53,5 @@ internal static class FlockShowCommand
     private static string Holders(GetSealingReply sealing) =>
         sealing.Holders >= sealing.Members ? $"{sealing.Members} of {sealing.Members} members"
         : sealing.Holders > 1 ? $"at least {sealing.Holders} of {sealing.Members} members"
-        : "here; others are counted by whoever leads when they get it";
+        : "on this node; only the leader counts the other nodes";
 }

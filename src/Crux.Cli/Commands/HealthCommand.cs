@@ -19,18 +19,18 @@ internal static class HealthCommand
     {
         var selector = new Argument<string?>("SELECTOR") { Description = "Only an api ('galumph2') or one instance ('galumph2_3')", Arity = ArgumentArity.ZeroOrOne };
         var since = new Option<TimeSpan>("--since") { Description = "How far back [default: 12h]", HelpName = "TIME", CustomParser = ReadSince };
-        var by = new Option<string?>("--by") { Description = "What each line is about. Without it: 'place' where a SELECTOR or a node is given, else 'service'", HelpName = "LEVEL" };
+        var by = new Option<string?>("--by") { Description = "How to group the lines. Default: 'place' with a SELECTOR or --node, otherwise 'service'", HelpName = "LEVEL" };
         by.AcceptOnlyFromAmong([.. HealthWords.Levels]);
         var node = new Option<string?>("--node") { Description = "Only this node, by name or id", HelpName = "NODE" };
         var watch = new Option<bool>("--watch") { Description = "Show it again every two seconds, until Ctrl-C" };
-        var command = new TaughtCommand("health", "Shows who was up, when, and why not: the flock's availability history, with a timeline.")
+        var command = new TaughtCommand("health", "Shows the availability history of services, with a timeline and the causes of outages.")
         {
             Examples =
             [
                 ("crux health", "every service, over the last 12 hours"),
                 ("crux health galumph2 --since 1h", "each place where it runs, with what happened"),
                 ("crux health --by node --watch", "all nodes, again and again"),
-                ("crux health galumph2 --json | jq '.lines[] | select(.available < 0.999)'", "who was away for long"),
+                ("crux health galumph2 --json | jq '.lines[] | select(.available < 0.999)'", "less than 99.9 % available"),
             ],
         };
         command.Add(selector);

@@ -10,7 +10,7 @@ namespace Crux.Cli.Commands;
 /// <summary><c>crux key</c>: the keys that the flock makes for itself.</summary>
 internal static class KeyCommand
 {
-    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("key", "Shows and replaces the keys that the flock makes for itself.")
+    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("key", "Shows and rotates the flock's encryption keys.")
     {
         CreateShow(terminal, options),
         CreateRotate(terminal, options),
@@ -18,7 +18,7 @@ internal static class KeyCommand
 
     private static TaughtCommand CreateShow(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("show", "Shows which keys are in use, how old they are, and how far a new generation has come.")
+        var command = new TaughtCommand("show", "Shows the key generation in use, its age, and the progress of a rotation.")
         {
             Examples = [("crux key show", "no key is ever shown"), ("crux key show --json | jq .ageSeconds", "for a monitor")],
         };
@@ -33,8 +33,8 @@ internal static class KeyCommand
     private static TaughtCommand CreateRotate(Terminal terminal, GlobalOptions options)
     {
         var key = options.OperatorKey;
-        var exclude = new Option<string[]>("--exclude") { Description = $"Members not to wait for, beside those that a rotation under way leaves out: {NodeNames.InWords}", HelpName = "NODE", DefaultValueFactory = _ => [] };
-        var command = new TaughtCommand("rotate", "Has the leader make new keys, and every member take them into use once all hold them.")
+        var exclude = new Option<string[]>("--exclude") { Description = $"Members not to wait for, in addition to those already excluded: {NodeNames.InWords}", HelpName = "NODE", DefaultValueFactory = _ => [] };
+        var command = new TaughtCommand("rotate", "Rotates the flock's keys. Members switch to the new keys once all have them.")
         {
             Examples =
             [
@@ -96,11 +96,11 @@ internal static class KeyCommand
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
-            throw new Failure(ExitCode.Interrupted, $"Order {order.Sequence} is taken. {tooOld ?? "The new keys come all the same: follow them with 'crux key show'."}");
+            throw new Failure(ExitCode.Interrupted, $"Order {order.Sequence} was accepted. {tooOld ?? "The new keys come all the same: follow them with 'crux key show'."}");
         }
         catch (RpcException) when (tooOld is not null)
         {
-            throw new Failure(ExitCode.Timeout, $"Order {order.Sequence} is taken; then the node answered no more. {tooOld}");
+            throw new Failure(ExitCode.Timeout, $"Order {order.Sequence} was accepted, but the node then stopped answering. {tooOld}");
         }
     }
 
@@ -115,7 +115,7 @@ internal static class KeyCommand
             if (keys.Next > 0)
                 terminal.Out.WriteLine($"{new Cell("coming", Tone.Strong).For(terminal)}  generation {keys.Next}: {holders}");
             if (keys.Outdated)
-                terminal.Out.WriteLine($"{new Cell("due", Tone.Strong).For(terminal)}     other keys, after a revocation, a new secret or an absence; they take an elected leader, see 'crux leader'");
+                terminal.Out.WriteLine($"{new Cell("due", Tone.Strong).For(terminal)}     new keys, after a revocation, a new secret or an absence; this needs an elected leader, see 'crux leader'");
             terminal.Out.WriteLine($"{new Cell("secret", Tone.Strong).For(terminal)}  tag {Rotation.Hex(keys.SecretTag)}");
         });
 }

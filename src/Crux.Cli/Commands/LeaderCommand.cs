@@ -11,9 +11,9 @@ internal static class LeaderCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("leader", "Names the flock's leader, and how its steward stands.")
+        var command = new TaughtCommand("leader", "Shows the leader, the voters and the state of the registry (steward).")
         {
-            Examples = [("crux leader", "who leads; exit code 1 where nobody does"), ("crux leader --json | jq -r .address", "where")],
+            Examples = [("crux leader", "exit code 1 if there is no leader"), ("crux leader --json | jq -r .address", "where")],
         };
         command.SetAction((parsed, token) =>
         {

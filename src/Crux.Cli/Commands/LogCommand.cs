@@ -14,7 +14,7 @@ internal static class LogCommand
     private static readonly string[] Levels = ["Trace", "Debug", "Information", "Warning", "Error", "Critical", "None"];
     private static readonly TimeSpan DefaultTime = TimeSpan.FromMinutes(10);
 
-    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("log", "Sets how much the running node logs, for a while.")
+    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("log", "Changes the running node's log levels temporarily.")
     {
         CreateSet(terminal, options),
         CreateList(terminal, options),
@@ -26,14 +26,14 @@ internal static class LogCommand
         {
             Arity = new ArgumentArity(1, 3),
             Description = "A feature such as Crux.Flock, a category such as Microsoft.AspNetCore, or * for all; Trace, Debug, Information, Warning, Error, Critical or None; "
-                + "for 1s to 24h, 10m where nothing is said",
+                + "for 1s to 24h, 10m by default",
         };
         words.Validators.Add(result =>
         {
             if (!TryRead([.. result.Tokens.Select(token => token.Value)], out _, out var problem))
                 result.AddError(problem);
         });
-        var command = new TaughtCommand("set", "Sets the log level of a category and everything beneath it, at once and until the time is over.")
+        var command = new TaughtCommand("set", "Sets the log level of a category and its subcategories for a limited time.")
         {
             Examples =
             [
@@ -59,7 +59,7 @@ internal static class LogCommand
 
     private static TaughtCommand CreateList(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("list", "Lists the log levels that are set for a while, with the time left.");
+        var command = new TaughtCommand("list", "Lists the temporary log levels and their remaining time.");
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);

@@ -13,7 +13,7 @@ internal static class LookupCommand
     {
         var selector = new Argument<string>("SELECTOR") { Description = "An api ('galumph2': the best instance wins) or one instance ('galumph2_3'); 'crux://GROUP/NAME' for another group" };
         var why = new Option<bool>("--why") { Description = "Show every candidate, also those left out, with the reason" };
-        var command = new TaughtCommand("lookup", "Shows whom a client on this node would call, best first.")
+        var command = new TaughtCommand("lookup", "Shows which instances a client on this node would call, best first.")
         {
             Examples =
             [

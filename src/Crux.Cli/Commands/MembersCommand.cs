@@ -18,7 +18,7 @@ internal static class MembersCommand
                 ("crux members --json | jq -r '.members[].address'", "every address"),
             ],
         };
-        var attributes = new Option<bool>("--attributes") { Description = "Ask each member what it says of itself: cores, memory, and what 'crux node set' set" };
+        var attributes = new Option<bool>("--attributes") { Description = "Also fetch each member's attributes: cores, memory, and those from 'crux node set'" };
         command.Add(attributes);
         command.SetAction((parsed, token) =>
         {

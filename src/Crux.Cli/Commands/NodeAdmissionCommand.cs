@@ -15,9 +15,9 @@ internal static class NodeAdmissionCommand
     {
         var mode = new Argument<string>("MODE") { Description = "open: the flock file suffices; approve: the operator approves each node" };
         mode.AcceptOnlyFromAmong("open", "approve");
-        var expect = new Option<int?>("--expect") { Description = "With approve: name the members, of which there are so many; then nobody passes for one with stolen keys", HelpName = "N" };
+        var expect = new Option<int?>("--expect") { Description = "With approve: sign the list of the current N members, so that stolen flock keys cannot add one", HelpName = "N" };
         var key = options.OperatorKey;
-        var command = new TaughtCommand("admission", "Sets whether the flock file suffices to be let in.")
+        var command = new TaughtCommand("admission", "Sets whether new nodes need an operator's approval to join.")
         {
             Examples =
             [
@@ -33,7 +33,7 @@ internal static class NodeAdmissionCommand
             if (result.GetResult(expect) is not { Implicit: false, Tokens: [var count] })
                 return;
             if (result.GetResult(mode) is { Tokens: [{ Value: "open" }] })
-                result.AddError("--expect goes with approve: where the flock file suffices nobody has to be named.");
+                result.AddError("--expect goes with approve: open admission needs no list of members.");
             else if (int.TryParse(count.Value, out var members) && members is < 1 or > MemberRoll.MaxMembers)
                 result.AddError($"--expect is 1 to {MemberRoll.MaxMembers}: in a larger flock members can't be named. Leave it out.");
         });
@@ -55,11 +55,11 @@ internal static class NodeAdmissionCommand
         var order = await OperatorOrders.GiveAsync(node, keyPath, OrderKind.Admission, new[] { approves ? (byte)1 : (byte)0 }, cancellationToken);
         run.Answer(() => new OrderJson("admission", order.Sequence, []), shown => shown.Out.WriteLine($"Admission is '{mode}' from now on, as soon as each member has heard of it."));
         if (approves && keys.Generation == 0)
-            run.Warn("This flock has no keys of its own yet: until it has, a node that waits reads it, if it holds the flock file. They come with the leader that voters elect; see 'crux key show'.");
+            run.Warn("This flock has no keys of its own yet, so a pending node with the flock file can read its traffic. The first elected leader creates the keys; see 'crux key show'.");
         if (expected is not null)
             await NameAsync(run, node, keyPath, order.Sequence, expected.Value, cancellationToken);
         else if (approves)
-            run.Warn("The members are not named: whoever steals one's keys passes a node of its own off as another. Once all are in view, name them with 'crux node admission approve --expect N'.");
+            run.Warn("The members are not named: a member's stolen keys could be used to add another node. Once all are in view, name them with 'crux node admission approve --expect N'.");
         return ExitCode.Ok;
     }
 
@@ -87,7 +87,7 @@ internal static class NodeAdmissionCommand
         if (seen != expected)
             throw new Failure(ExitCode.Refused, $"{seen} members are in view, not {expected}, so none is named. Look in 'crux members' for who is missing, or for one that you don't know, and give the command again.");
         if (reply.Unnamed > 0)
-            throw new Failure(ExitCode.Refused, $"Of {reply.Unnamed} members this node has not heard the names yet, so none is named. It fetches them now: give the command again in a minute.");
+            throw new Failure(ExitCode.Refused, $"This node is still fetching the names of {reply.Unnamed} members, so none is named. Run the command again in a minute.");
         return [.. reply.Members.Select(member => NodeId.Read(member.NodeId.Span))];
     }
 }

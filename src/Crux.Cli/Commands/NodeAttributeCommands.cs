@@ -10,7 +10,7 @@ internal static class NodeAttributeCommands
 {
     public static TaughtCommand CreateSet(Terminal terminal, GlobalOptions options)
     {
-        var pairs = new Argument<string[]>("KEY=VALUE") { Description = "What this node says of itself; up to 64 keys, 1,200 bytes in all", Arity = ArgumentArity.OneOrMore };
+        var pairs = new Argument<string[]>("KEY=VALUE") { Description = "Attributes to set; up to 64 keys, 1,200 bytes in all", Arity = ArgumentArity.OneOrMore };
         pairs.Validators.Add(result =>
         {
             foreach (var token in result.Tokens)
@@ -21,7 +21,7 @@ internal static class NodeAttributeCommands
                     result.AddError("The rack is a setting, not an attribute: set Crux:Rack or give fulcrum --rack, then restart it.");
             }
         });
-        var command = new TaughtCommand("set", "Sets attributes of this node: at once, and kept over restarts.")
+        var command = new TaughtCommand("set", "Sets attributes of this node. They apply at once and survive restarts.")
         {
             Examples = [("crux node set zone=b disk=nvme", "see them with 'crux members --attributes'")],
         };
@@ -38,8 +38,8 @@ internal static class NodeAttributeCommands
 
     public static TaughtCommand CreateUnset(Terminal terminal, GlobalOptions options)
     {
-        var keys = new Argument<string[]>("KEY") { Description = "What to take back", Arity = ArgumentArity.OneOrMore };
-        var command = new TaughtCommand("unset", "Takes attributes of this node back.") { Examples = [("crux node unset zone", "as if it had never been set")] };
+        var keys = new Argument<string[]>("KEY") { Description = "Attributes to remove", Arity = ArgumentArity.OneOrMore };
+        var command = new TaughtCommand("unset", "Removes attributes of this node.") { Examples = [("crux node unset zone", "as if it had never been set")] };
         command.Add(keys);
         command.SetAction((parsed, token) =>
             ChangeAsync(new CommandRun(terminal, options, parsed), new SetAttributesRequest { Unset = { parsed.GetValue(keys)! } }, token));

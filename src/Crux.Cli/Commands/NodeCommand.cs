@@ -9,7 +9,7 @@ namespace Crux.Cli.Commands;
 /// <summary><c>crux node</c>: who may be of the flock.</summary>
 internal static class NodeCommand
 {
-    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("node", "Says who may be of the flock, and what this node says of itself.")
+    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("node", "Manages the admission, attributes and identity of nodes.")
     {
         NodeAttributeCommands.CreateSet(terminal, options),
         NodeAttributeCommands.CreateUnset(terminal, options),
@@ -19,14 +19,14 @@ internal static class NodeCommand
         NodeIdentityCommand.Create(terminal, options),
         CreateList(terminal, options),
         NodeAdmissionCommand.Create(terminal, options),
-        CreateOrder(terminal, options, "approve", OrderKind.Approve, "Lets nodes in that wait, or that were shut out.", "a node that 'crux node list' shows"),
-        CreateOrder(terminal, options, "deny", OrderKind.Deny, "Shuts out nodes that wait to be let in.", "it is told so, and asks in vain"),
-        CreateOrder(terminal, options, "revoke", OrderKind.Revoke, "Shuts members out, as 'crux trust revoke' does.", "a stolen machine; see 'crux key show' for when it is done"),
+        CreateOrder(terminal, options, "approve", OrderKind.Approve, "Admits pending, denied or revoked nodes.", "a node that 'crux node list' shows"),
+        CreateOrder(terminal, options, "deny", OrderKind.Deny, "Rejects pending nodes.", "the node is told, and its later requests are refused"),
+        CreateOrder(terminal, options, "revoke", OrderKind.Revoke, "Revokes members; the same as 'crux trust revoke'.", "a stolen machine; see 'crux key show' for when it is done"),
     };
 
     private static TaughtCommand CreateList(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("list", "Lists the nodes that wait to be let in, and those that are shut out.")
+        var command = new TaughtCommand("list", "Lists pending, denied and revoked nodes.")
         {
             Examples = [("crux node list", "who waits, and who was denied or revoked"), ("crux node list --json | jq -r '.pending[].id'", "their ids")],
         };
@@ -74,9 +74,9 @@ internal static class NodeCommand
         if (kind == OrderKind.Deny)
             run.Warn(KnownNodes.Forget(keyPath, ids));
         if (kind == OrderKind.Deny && keys.Generation == 0)
-            run.Warn("This flock has no keys of its own yet: until it has, who holds the flock file reads it and speaks in it. They come with the leader that voters elect; see 'crux key show', and take the machine off the network till then.");
+            run.Warn("This flock has no keys of its own yet, so anyone with the flock file can read and send its traffic. The first elected leader creates the keys; see 'crux key show', and disconnect the machine until then.");
         else if (kind == OrderKind.Deny && ids.Except(keys.Pending.Select(it => NodeId.Read(it.NodeId.Span))).ToList() is { Count: > 0 } others)
-            run.Warn($"A member that is denied keeps the keys in use, and reads what the others say; for new ones: 'crux node revoke {string.Join(' ', others)}'.");
+            run.Warn($"A denied member keeps the current keys and can still read the flock's traffic. To rotate them: 'crux node revoke {string.Join(' ', others)}'.");
         return ExitCode.Ok;
     }
 
@@ -115,7 +115,7 @@ internal static class NodeCommand
                 table.Write(terminal);
             });
         if (keys.NeedsApproval && !keys.MembersNamed)
-            run.Warn("The members are not named, or too much was ordered of nodes since: whoever stole the flock's keys passes a node of its own off as one. 'crux node admission approve --expect N' names them.");
+            run.Warn("The members are not named, or the list is out of date: stolen flock keys could be used to add a node. 'crux node admission approve --expect N' names them.");
         return ExitCode.Ok;
     }
 

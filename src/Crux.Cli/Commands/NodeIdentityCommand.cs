@@ -13,7 +13,7 @@ internal static class NodeIdentityCommand
     public static TaughtCommand Create(Terminal terminal, GlobalOptions options)
     {
         var state = new Option<string>("--state") { Description = "The state directory that fulcrum is given", HelpName = "DIRECTORY", DefaultValueFactory = _ => DefaultState };
-        var command = new TaughtCommand("new-identity", "Puts this machine's node key aside, so that fulcrum makes another at its next start: for a machine whose disk was copied.")
+        var command = new TaughtCommand("new-identity", "Gives this machine a new node identity at its next start. Use it after cloning a disk.")
         {
             Examples = [("systemctl stop fulcrum; crux node new-identity; systemctl start fulcrum", "on the copy")],
         };
@@ -51,7 +51,7 @@ internal static class NodeIdentityCommand
             throw new Failure(ExitCode.Refused, $"You may not change {state}. Run it with sudo.");
         }
         run.Answer(() => new NewIdentityJson(aside), terminal => terminal.Out.WriteLine($"The key is now {aside}. At its next start fulcrum takes a new identity; where admission asks for it, approve that."));
-        run.Warn($"On a copy that is the key with which the original still runs: 'shred -u {aside}' once this machine is back in its flock.");
+        run.Warn($"On a cloned disk, the original machine still uses that key: 'shred -u {aside}' once this machine is back in its flock.");
         return ExitCode.Ok;
     }
 

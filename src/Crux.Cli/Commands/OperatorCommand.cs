@@ -9,7 +9,7 @@ namespace Crux.Cli.Commands;
 /// <summary><c>crux operator</c>: who may give orders.</summary>
 internal static class OperatorCommand
 {
-    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("operator", "Says who may give the flock orders beside the root key, and which.")
+    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("operator", "Manages operators and their roles.")
     {
         OperatorKeyCommand.Create(terminal, options),
         CreateAdd(terminal, options),
@@ -22,7 +22,7 @@ internal static class OperatorCommand
         var name = new Argument<string>("NAME") { Description = "What the operator is called in 'crux audit'" };
         var role = new Option<OperatorRole>("--role")
         {
-            Description = "view: look; operate: admission, keys, losses, log levels too; trust: rules, revocations and the secret too",
+            Description = "view: read only; operate: also admission, keys, lost members and log levels; trust: also rules, revocations and the secret",
             HelpName = "view|operate|trust",
             Required = true,
             CustomParser = result =>
@@ -34,7 +34,7 @@ internal static class OperatorCommand
             },
         };
         var key = new Option<string?>("--key") { Description = "The operator's public key, NAME.operator.pub of 'crux operator key'; without it a key is made here, NAME.operator", HelpName = "FILE" };
-        var command = new TaughtCommand("add", "Lets somebody else give orders, within a role; or changes the role. Takes the root key.")
+        var command = new TaughtCommand("add", "Adds an operator, or changes an operator's role. Needs the root key.")
         {
             Examples =
             [
@@ -58,9 +58,9 @@ internal static class OperatorCommand
     private static TaughtCommand CreateRemove(Terminal terminal, GlobalOptions options)
     {
         var name = new Argument<string>("NAME") { Description = "As 'crux operator list' shows it" };
-        var command = new TaughtCommand("remove", "Takes an operator back: nothing that its key signs is obeyed any more, and its connections end. Takes the root key.")
+        var command = new TaughtCommand("remove", "Removes an operator: nodes reject its key and close its connections. Needs the root key.")
         {
-            Examples = [("crux operator remove night --operator-key prod.operator", "what it had ordered until now stands")],
+            Examples = [("crux operator remove night --operator-key prod.operator", "its earlier orders stay in effect")],
         };
         command.Add(name);
         OperatorOrders.NeedKey(command, options);
@@ -74,7 +74,7 @@ internal static class OperatorCommand
 
     private static TaughtCommand CreateList(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("list", "Lists who may give orders, as this node knows it.")
+        var command = new TaughtCommand("list", "Lists the operators and their roles.")
         {
             Examples = [("crux operator list", "names and roles"), ("crux operator list --json | jq -r '.operators[].name'", "for a script")],
         };

@@ -11,11 +11,11 @@ internal static class OperatorKeyCommand
 {
     public static TaughtCommand Create(Terminal terminal, GlobalOptions options)
     {
-        var name = new Argument<string>("NAME") { Description = "What you will be called" };
+        var name = new Argument<string>("NAME") { Description = "Your operator name" };
         var folder = OutOption.Folder();
-        var command = new TaughtCommand("key", "Makes a key for yourself: NAME.operator, which stays with you, and NAME.operator.pub for whoever holds the root key.")
+        var command = new TaughtCommand("key", "Creates an operator key pair. Keep NAME.operator, and send NAME.operator.pub to the holder of the root key.")
         {
-            Examples = [("crux operator key alice", "then send alice.operator.pub, by a way on which nobody can swap it")],
+            Examples = [("crux operator key alice", "then send alice.operator.pub, over a channel that you trust")],
         };
         command.Add(name);
         command.Add(folder);

@@ -10,7 +10,7 @@ internal static class SecretCommand
 {
     private const string DefaultName = "flock";
 
-    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("secret", "Makes and replaces the secret that a flock's machines share.")
+    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("secret", "Creates or replaces the secret that a flock's machines share.")
     {
         CreateNew(terminal, options),
         SecretReplaceCommand.Create(terminal, options),
@@ -25,7 +25,7 @@ internal static class SecretCommand
                 result.AddError($"'{given}' is no name for a flock: it needs {NameRules.InWords}.");
         });
         var folder = OutOption.Folder();
-        var command = new TaughtCommand("new", "Makes two files, readable by you alone: the flock file for every machine, and the operator key that you keep.")
+        var command = new TaughtCommand("new", "Creates the flock file for every machine, and the root operator key that you keep.")
         {
             Examples = [("crux secret new prod", "prod.flock and prod.operator, here"), ("crux secret new prod --out ~/keys", "somewhere safe")],
         };
@@ -71,7 +71,7 @@ internal static class SecretCommand
             terminal =>
             {
                 terminal.Out.WriteLine($"{new Cell(flockPath, Tone.Strong).For(terminal)}");
-                Paragraph.Write(terminal.Out, terminal, new Cell(" "), $"for every machine's image (fingerprint {flock.Fingerprint}). Who has it may join.");
+                Paragraph.Write(terminal.Out, terminal, new Cell(" "), $"for every machine's image (fingerprint {flock.Fingerprint}). Any machine that has it can join.");
                 terminal.Out.WriteLine($"{new Cell(keyPath, Tone.Strong).For(terminal)}");
                 Paragraph.Write(terminal.Out, terminal, new Cell(" "), "stays with you, off the machines, with a copy in a safe. It signs what changes trust.");
                 terminal.Out.WriteLine();

@@ -16,9 +16,9 @@ internal static class SecretReplaceCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var file = OutOption.File("The new flock file, for new machines");
-        var yes = new Option<bool>("--yes") { Description = "Do it though members are unreachable; each of those needs the new file then" };
+        var yes = new Option<bool>("--yes") { Description = "Proceed although members are unreachable; each of them will need the new file" };
         var key = options.OperatorKey;
-        var command = new TaughtCommand("replace", "Makes a new flock file and closes the flock to the old one. Members keep working, and keep their old file.")
+        var command = new TaughtCommand("replace", "Creates a new flock file and stops admitting nodes with the old one. Current members need no change.")
         {
             Examples = [("crux secret replace --out prod-2.flock --operator-key prod.operator --timeout 1m", "waits until the old one is closed")],
         };
@@ -75,8 +75,8 @@ internal static class SecretReplaceCommand
         var offer = new OfferedSecret(reply.Payload.Memory, (ushort)reply.SecretTag);
         return offer.IsCommittedTo(new FlockCredentials(addressee.Flock, new BlocId(addressee.Bloc), flock.Secret))
             ? offer
-            : throw new Failure(ExitCode.Refused, "Nothing was done: the node does not show that what it wants signed is the new secret. "
-                + "Compare 'crux --version' with 'fulcrum --version' there; if they are the same, trust that node no more, and ask another.");
+            : throw new Failure(ExitCode.Refused, "Nothing was done: the node did not prove that the order contains the new secret. "
+                + "Compare 'crux --version' with 'fulcrum --version' there; if they are the same, treat that node as compromised and use another.");
     }
 
     // The leader has answered the order, and no other keys are to come.

@@ -10,7 +10,7 @@ internal static class ServicesCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("services", "Lists every registered service point of the flock.")
+        var command = new TaughtCommand("services", "Lists the flock's registered service endpoints.")
         {
             Examples =
             [

@@ -18,16 +18,16 @@ internal static class SimAnchorCommand
     {
         var protocol = new Argument<string>("PROTOCOL") { Description = "memberlist (LAN profile), or swim (with Lifeguard, over UDP alone)" };
         protocol.AcceptOnlyFromAmong(Memberlist, Swim);
-        var seed = new Option<ulong>("--seed") { Description = "Gives the history: the same seed, the same to the last bit", HelpName = "K", DefaultValueFactory = _ => 1UL };
+        var seed = new Option<ulong>("--seed") { Description = "Random seed; the same seed gives an identical run", HelpName = "K", DefaultValueFactory = _ => 1UL };
         var nodes = new Option<int>("--nodes") { Description = "So many machines", HelpName = "N", DefaultValueFactory = _ => 1_000 };
         nodes.Validators.Add(result => Check(result, "--nodes", 2, AnchorOptions.MaxNodes));
         var loss = LossOption.Create("So much loss, 0 to 1");
-        var crashes = new Option<int>("--crashes") { Description = "So many crash at once, 10 s after the start; all know all before", HelpName = "N" };
+        var crashes = new Option<int>("--crashes") { Description = "Number of nodes that crash together, 10 s after a start with full views", HelpName = "N" };
         crashes.Validators.Add(result => Check(result, "--crashes", 0, AnchorOptions.MaxNodes));
-        var seconds = new Option<int>("--seconds") { Description = "How long it goes on at most, in virtual time", HelpName = "S", DefaultValueFactory = _ => 300 };
+        var seconds = new Option<int>("--seconds") { Description = "Longest run, in virtual seconds", HelpName = "S", DefaultValueFactory = _ => 300 };
         seconds.Validators.Add(result => Check(result, "--seconds", 1, 86_400));
-        var known = new Option<bool>("--known") { Description = "All know all at the start; else they join through a seed (swim can't)" };
-        var command = new TaughtCommand("anchor", "Runs a model of what others run: memberlist, or SWIM with Lifeguard.")
+        var known = new Option<bool>("--known") { Description = "Start with full views instead of joining through a seed node (swim always does)" };
+        var command = new TaughtCommand("anchor", "Simulates a baseline protocol: memberlist, or SWIM with Lifeguard.")
         {
             Examples =
             [

@@ -11,7 +11,7 @@ internal static class SimCommand
 {
     private const int MaxSeeds = 1_000_000;
 
-    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("sim", "Runs a simulated flock: the same decisions as on real machines, in virtual time.")
+    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("sim", "Simulates a flock in virtual time, with the daemon's own protocol code.")
     {
         CreateRun(terminal, options),
         CreateList(terminal, options),
@@ -21,13 +21,13 @@ internal static class SimCommand
     private static TaughtCommand CreateRun(Terminal terminal, GlobalOptions options)
     {
         var file = new Argument<string>("FILE") { Description = "A scenario file (docs/simulator.md), or the name of one that ships ('crux sim list')" };
-        var seed = new Option<ulong>("--seed") { Description = "Gives the history: the same seed, the same to the last bit", HelpName = "K", DefaultValueFactory = _ => 1UL };
-        var seeds = Whole("--seeds", "N", "Run so many seeds, from --seed on", 1, 1, MaxSeeds);
-        var nodes = Whole("--nodes", "N", "So many machines instead of the file's", null, 1, ScenarioReader.MaxNodes);
-        var loss = LossOption.Create("So much loss instead of the file's, 0 to 1");
-        var parallel = Whole("--parallel", "P", "Cores to use: one seed runs on all of them, many run that many at a time, each with all its memory. The history is the same. Without it as many as there are", null, 1, 256);
+        var seed = new Option<ulong>("--seed") { Description = "Random seed; the same seed gives an identical run", HelpName = "K", DefaultValueFactory = _ => 1UL };
+        var seeds = Whole("--seeds", "N", "Number of seeds to run, starting at --seed", 1, 1, MaxSeeds);
+        var nodes = Whole("--nodes", "N", "Override the scenario's number of machines", null, 1, ScenarioReader.MaxNodes);
+        var loss = LossOption.Create("Override the scenario's packet loss, 0 to 1");
+        var parallel = Whole("--parallel", "P", "Cores to use; default: all. With --seeds, each core runs one seed and needs memory for it. Results do not depend on this", null, 1, 256);
         var svg = new Option<string?>("--svg") { Description = "Draw convergence into this file (one seed)", HelpName = "FILE" };
-        var command = new TaughtCommand("run", "Runs a scenario and says what came of it; the exit code is 1 where it did not hold.")
+        var command = new TaughtCommand("run", "Runs a scenario and prints the results. Exits with 1 if an invariant or expectation fails.")
         {
             Examples =
             [
@@ -59,7 +59,7 @@ internal static class SimCommand
 
     private static TaughtCommand CreateList(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("list", "Lists the scenarios that ship.") { Examples = [("crux sim list", "what there is to run")] };
+        var command = new TaughtCommand("list", "Lists the built-in scenarios.") { Examples = [("crux sim list", "what there is to run")] };
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);

@@ -14,9 +14,9 @@ internal static class StatusCommand
 
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("status", "Shows how this node and its flock are, and warns of what is not right.")
+        var command = new TaughtCommand("status", "Shows the state of this node and its flock, with any warnings.")
         {
-            Examples = [("crux status", "at 3 a.m. start here"), ("crux status --json | jq .warnings", "for a monitor; exit code 1 means not started, no elected leader, or shut out")],
+            Examples = [("crux status", "start here when something is wrong"), ("crux status --json | jq .warnings", "for a monitor; exit code 1 means not started, no elected leader, or shut out")],
         };
         command.SetAction((parsed, token) =>
         {

@@ -13,14 +13,14 @@ internal static class TrustChangeCommands
     {
         var name = effect == TrustEffect.Allow ? "allow" : "deny";
         var from = new Argument<string>("FROM") { Description = $"Who calls: {PartyInWords}" };
-        var to = new Argument<string>("TO") { Description = "Who is called: the same" };
+        var to = new Argument<string>("TO") { Description = "The service that is called, written like FROM" };
         var methods = new Argument<string[]>("METHOD") { Description = "'Greet', 'galumph.Galumph/Greet' or 'galumph.Galumph/*'; none: all", Arity = ArgumentArity.ZeroOrMore };
         var key = options.OperatorKey;
-        var command = new TaughtCommand(name, effect == TrustEffect.Allow ? "Lets somebody call somebody." : "Forbids somebody to call somebody, whatever else allows it; calls that run are ended.")
+        var command = new TaughtCommand(name, effect == TrustEffect.Allow ? "Allows a caller to call a service." : "Denies a caller access to a service. This overrides allow rules and ends running calls.")
         {
             Examples = effect == TrustEffect.Allow
                 ? [("crux trust allow web galumph2 --operator-key prod.operator", "every method"), ("crux trust allow batch/report galumph2 Table --operator-key prod.operator", "one, from another group")]
-                : [("crux trust deny web galumph2 Register --operator-key prod.operator", "one method"), ("crux trust deny web '*' --operator-key prod.operator", "everything: a caller that was broken into")],
+                : [("crux trust deny web galumph2 Register --operator-key prod.operator", "one method"), ("crux trust deny web '*' --operator-key prod.operator", "everything: a compromised caller")],
         };
         command.Add(from);
         command.Add(to);
@@ -43,7 +43,7 @@ internal static class TrustChangeCommands
     {
         var ids = new Argument<string[]>("ID") { Description = "Rules by their id, as 'crux trust rules' shows them", Arity = ArgumentArity.OneOrMore };
         var key = options.OperatorKey;
-        var command = new TaughtCommand("drop", "Takes rules back; where the mode is strict, calls that they alone allowed are ended.") { Examples = [("crux trust drop 3fa94c01 --operator-key prod.operator", "as if it had never been said")] };
+        var command = new TaughtCommand("drop", "Removes rules. In strict mode, running calls that no other rule allows are ended.") { Examples = [("crux trust drop 3fa94c01 --operator-key prod.operator", "remove one rule")] };
         command.Add(ids);
         OperatorOrders.NeedKey(command, options);
         command.SetAction((parsed, token) => ChangeAsync(new CommandRun(terminal, options, parsed), parsed.GetValue(key)!, sheet =>
@@ -54,11 +54,11 @@ internal static class TrustChangeCommands
 
     public static TaughtCommand CreateMode(Terminal terminal, GlobalOptions options)
     {
-        var mode = new Argument<string>("MODE") { Description = "What happens to calls that no rule speaks of: learn (they pass and are noted), warn (they pass with a warning), strict (they are refused), unset" };
+        var mode = new Argument<string>("MODE") { Description = "What happens to calls that match no rule: learn (allow and record), warn (allow with a warning), strict (refuse), or unset" };
         mode.AcceptOnlyFromAmong("learn", "warn", "strict", "unset");
-        var target = new Argument<string>("TO") { Description = "Whose calls: an api or an instance; nothing for the whole flock", Arity = ArgumentArity.ZeroOrOne };
+        var target = new Argument<string>("TO") { Description = "The api or instance that is called; omit it for the whole flock", Arity = ArgumentArity.ZeroOrOne };
         var key = options.OperatorKey;
-        var command = new TaughtCommand("mode", "Sets what happens to calls that no rule speaks of.")
+        var command = new TaughtCommand("mode", "Sets what happens to calls that match no rule.")
         {
             Examples = [("crux trust mode strict --operator-key prod.operator", "default deny, everywhere"), ("crux trust mode warn galumph2 --operator-key prod.operator", "try the rules of one service first")],
         };
@@ -97,7 +97,7 @@ internal static class TrustChangeCommands
             sheet.WarnOfLost(run);
             TrustTargets.TellOfModes(run, sheet.Set, after, wanted);
             foreach (var unknown in await TrustTargets.UnknownAsync(node, sheet.Group, TrustTargets.Named(wanted), stop))
-                run.Warn($"Nothing called '{unknown}' is registered now. If that was a slip, take it back: 'crux trust rules', then 'crux trust drop ID' or 'crux trust mode unset NAME'. See 'crux services' for what there is.");
+                run.Warn($"Nothing called '{unknown}' is registered now. If the name is wrong, undo the change: 'crux trust rules', then 'crux trust drop ID' or 'crux trust mode unset NAME'. See 'crux services' for what there is.");
             return await afterwards(node, wanted, stop);
         },
         token);

@@ -8,7 +8,7 @@ namespace Crux.Cli.Commands;
 /// <summary><c>crux trust</c>: who may call whom.</summary>
 internal static class TrustCommand
 {
-    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("trust", "Says who may call whom in this flock.")
+    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("trust", "Manages access rules between services, and revokes keys.")
     {
         CreateRules(terminal, options),
         TrustChangeCommands.CreateRule(terminal, options, TrustEffect.Allow),
@@ -31,7 +31,7 @@ internal static class TrustCommand
     private static TaughtCommand CreateRules(Terminal terminal, GlobalOptions options)
     {
         var all = new Option<bool>("--all") { Description = "Show the rules about Crux's own services too" };
-        var command = new TaughtCommand("rules", "Shows the rules, and what happens to calls that none speaks of.")
+        var command = new TaughtCommand("rules", "Shows the access rules and modes.")
         {
             Examples = [("crux trust rules", "what the operator said"), ("crux trust rules --all", "and what comes with Crux"), ("crux trust rules --json | jq -r '.rules[].id'", "for 'crux trust drop'")],
         };
@@ -55,9 +55,9 @@ internal static class TrustCommand
                 [.. rules.Select(it => RuleJson.Of(it.Rule, it.BuiltIn))], [.. sheet.Set.Modes.Select(it => new RuleModeJson(it.Key.ToString(), Word(it.Value)))], [.. sheet.Set.Bans.Select(KeyBanJson.Of)]),
             shown => Write(sheet, mode, rules, shown));
         if (all)
-            run.Warn("Rules about crux.reeve, crux.steward and crux.healthminder are listed for you to see: who may call these is decided before any table, by the TLS handshake between members of the flock.");
+            run.Warn("Rules about crux.reeve, crux.steward and crux.healthminder are for information only: the TLS handshake between members controls access to them.");
         if (sheet.Reply.Missing)
-            run.Warn(sheet.Source is null ? "There are rules, and this node has lost them: its services answer nobody until another member has sent them." : "There are newer rules, and they have not come yet: these hold until then.");
+            run.Warn(sheet.Source is null ? "This node has lost the rules: its services refuse all calls until another member sends them." : "Newer rules exist but have not arrived yet; these apply until then.");
         if (sheet.Reply.NotKept.Length > 0)
             run.Warn($"The rules hold, and are not on this node's disk: {sheet.Reply.NotKept}");
         return ExitCode.Ok;
@@ -68,7 +68,7 @@ internal static class TrustCommand
         terminal.Out.WriteLine(sheet.Source is { } source
             ? $"Revision {sheet.Set.Revision}, by the operator's order {source.Order.Sequence}."
             : sheet.Reply.Missing ? "This node has no rules."
-            : "No operator has said anything yet: every process of the flock may call every service, and the nodes note who does.");
+            : "No rules are set: every process of the flock may call every service, and the nodes record the calls.");
         if (sheet.Source is not null)
             terminal.Out.WriteLine(Meaning(mode));
         foreach (var (target, own) in sheet.Set.Modes.Where(it => it.Key.IsNamed || it.Key.Group != TrustParty.Any))
@@ -91,8 +91,8 @@ internal static class TrustCommand
     private static string Meaning(TrustMode? mode) => mode switch
     {
         TrustMode.Strict => "Mode strict: what no rule allows is refused.",
-        TrustMode.Warn => "Mode warn: what no rule speaks of passes, with a warning.",
-        TrustMode.Learn => "Mode learn: what no rule speaks of passes, and is noted.",
-        _ => "No mode is set: a service that a rule allows calls to by name is strict, any other learns. 'crux trust mode strict' closes the rest.",
+        TrustMode.Warn => "Mode warn: calls that match no rule pass, with a warning.",
+        TrustMode.Learn => "Mode learn: calls that match no rule pass, and are recorded.",
+        _ => "No mode is set: a service named by an allow rule is strict, and all others are in learn mode. 'crux trust mode strict' closes the rest.",
     };
 }

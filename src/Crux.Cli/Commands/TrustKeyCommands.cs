@@ -12,7 +12,7 @@ internal static class TrustKeyCommands
         var nodes = new Argument<string[]>("NODE") { Description = NodeNames.InWords, Arity = ArgumentArity.OneOrMore };
         var service = new Option<string>("--service") { Description = "The instance or client that was named", Required = true, HelpName = "NAME" };
         var to = new Option<string?>("--to") { Description = "The api or instance that was named, if one was", HelpName = "NAME" };
-        var command = new TaughtCommand("restore", "Lifts what 'crux trust revoke NODE --service' said. Old keys count again where they were not replaced: after a theft leave it as it is.")
+        var command = new TaughtCommand("restore", "Undoes 'crux trust revoke NODE --service'. Old keys that were not replaced become valid again, so do not use it after a theft.")
         {
             Examples = [("crux trust restore node17 --service web --operator-key prod.operator", "after '--for-good'")],
         };
@@ -63,7 +63,7 @@ internal static class TrustKeyCommands
     {
         if (to.Length == 0 || !(await TrustTargets.UnknownAsync(node, TrustParty.Any, [new(TrustParty.Any, to)], cancellationToken)).Any())
             return false;
-        run.Warn($"Nothing called '{to}' is registered now. If that was a slip, the keys that you meant still count. See 'crux services' for what there is.");
+        run.Warn($"Nothing called '{to}' is registered now. If the name is wrong, the keys that you meant are still valid. See 'crux services' for what there is.");
         return true;
     }
 }

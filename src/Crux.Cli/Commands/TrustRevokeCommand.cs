@@ -13,8 +13,8 @@ internal static class TrustRevokeCommand
         var nodes = new Argument<string[]>("NODE") { Description = NodeNames.InWords, Arity = ArgumentArity.OneOrMore };
         var service = new Option<string?>("--service") { Description = "Only the keys of this instance ('galumph2_3') or client on these nodes; their processes take new ones", HelpName = "NAME" };
         var to = new Option<string?>("--to") { Description = "With --service: only the keys with which it calls this api or instance", HelpName = "NAME" };
-        var forGood = new Option<bool>("--for-good") { Description = "With --service: new keys are void too, until 'crux trust restore'" };
-        var command = new TaughtCommand("revoke", "Takes trust from nodes for good: their connections and streams end everywhere, their services are gone, and new keys leave them out. Or only from keys of one service there.")
+        var forGood = new Option<bool>("--for-good") { Description = "With --service: also reject new keys, until 'crux trust restore'" };
+        var command = new TaughtCommand("revoke", "Revokes nodes: ends their connections, removes their services and rotates the flock's keys. With --service, revokes only that service's keys.")
         {
             Examples = [("crux trust revoke node17 --service web --operator-key prod.operator", "a stolen key of a process: void everywhere, connections ended, a new one taken"), ("crux trust revoke node17 --operator-key prod.operator", "a stolen machine; then do what the command says"), ("crux node list", "shows its id, by which 'crux node approve' undoes it")],
         };
@@ -46,17 +46,17 @@ internal static class TrustRevokeCommand
         var order = await OperatorOrders.GiveAsync(node, keyPath, OrderKind.Revoke, OrderNodes.Write(ids), cancellationToken);
         run.Answer(
             () => new OrderJson("revoke", order.Sequence, [.. ids.Select(id => id.ToString())]),
-            terminal => terminal.Out.WriteLine($"Order {order.Sequence}, revoke {NodeNames.WithIds(nodes, ids)}: their connections end wherever it is heard, and for good; {node.Spread}."));
+            terminal => terminal.Out.WriteLine($"Order {order.Sequence}, revoke {NodeNames.WithIds(nodes, ids)}: each member that receives it ends their connections permanently; {node.Spread}."));
         run.Warn(KnownNodes.Forget(keyPath, ids));
         run.Warn(keys.Generation == 0
-            ? "This flock has no keys of its own yet: until it has, who holds the flock file reads it and speaks in it. They come with the leader that voters elect; see 'crux key show', and take the machine off the network till then."
-            : "They read what members tell each other until the new generation of keys is in use, a moment from now: see 'crux key show'.");
+            ? "This flock has no keys of its own yet, so anyone with the flock file can read and send its traffic. The first elected leader creates the keys; see 'crux key show', and disconnect the machine until then."
+            : "They can read the flock's traffic until the key rotation finishes, in a moment: see 'crux key show'.");
         if (!keys.NeedsApproval)
-            run.Warn("Admission is open: who has the flock file from such a machine comes back under a new identity. Close that with 'crux node admission approve --expect N', then replace the file with 'crux secret replace --out NEW.flock'.");
+            run.Warn("Admission is open: anyone with that machine's flock file can rejoin under a new identity. Close that with 'crux node admission approve --expect N', then replace the file with 'crux secret replace --out NEW.flock'.");
         else if (keys.MembersNamed)
-            run.Warn("Admission is by approval, and the members are named: such a machine has made itself no others. Make its flock file worthless with 'crux secret replace --out NEW.flock'.");
+            run.Warn("Admission is by approval, and the members are named: the machine cannot have added other identities. Invalidate its flock file with 'crux secret replace --out NEW.flock'.");
         else
-            run.Warn("Admission is by approval. While it had the keys such a machine may have made itself further identities: look in 'crux members' for nodes that you don't know, and revoke them too; 'crux node admission approve --expect N' ends that for the next time. Then make its flock file worthless with 'crux secret replace --out NEW.flock'.");
+            run.Warn("Admission is by approval. The machine may have added other identities while it had the keys: look in 'crux members' for nodes that you don't know, and revoke them too; 'crux node admission approve --expect N' prevents that in future. Then invalidate its flock file with 'crux secret replace --out NEW.flock'.");
         return ExitCode.Ok;
     }
 }

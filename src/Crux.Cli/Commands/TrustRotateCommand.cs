@@ -9,9 +9,9 @@ internal static class TrustRotateCommand
 {
     public static TaughtCommand Create(Terminal terminal, GlobalOptions options)
     {
-        var service = new Argument<string>("SERVICE") { Description = "An instance ('galumph2_3') or a client's name; nothing for all of this node", Arity = ArgumentArity.ZeroOrOne };
-        var atOnce = new Option<bool>("--at-once") { Description = "A key was stolen: the keys before count no more, and calls in flight under them fail" };
-        var command = new TaughtCommand("rotate", "Has this node's processes take new keys, while they go on serving and calling; it happens by itself once a day.")
+        var service = new Argument<string>("SERVICE") { Description = "An instance ('galumph2_3') or a client's name; omit it for all processes of this node", Arity = ArgumentArity.ZeroOrOne };
+        var atOnce = new Option<bool>("--at-once") { Description = "Invalidate the old keys now, after a theft; calls in flight that use them fail" };
+        var command = new TaughtCommand("rotate", "Rotates the keys of this node's processes without interrupting them. This also happens automatically, daily by default.")
         {
             Examples = [("crux trust rotate", "everybody here"), ("crux trust rotate galumph2_3 --at-once", "somebody may have read this service's memory"), ("crux trust rotate --host 10.0.0.17 --operator-key prod.operator", "the processes of another node; takes the role 'operate'")],
         };
@@ -34,9 +34,9 @@ internal static class TrustRotateCommand
         run.Answer(
             () => new KeyTurnJson(turned.Service, turned.Generation, turned.Oldest, !reply.Unknown),
             terminal => terminal.Out.WriteLine(
-                reply.Unknown ? $"Nobody here has keys as {service} to replace. Should somebody come, they will be of generation {turned.Generation}."
-                : atOnce ? $"New keys for {whose}: generation {turned.Generation}. Whoever meets one takes no older key any more."
-                : $"New keys for {whose}: generation {turned.Generation}. The last ones count until the next turn; with --at-once they would not."));
+                reply.Unknown ? $"No process here has keys as {service}. Its next keys will be of generation {turned.Generation}."
+                : atOnce ? $"New keys for {whose}: generation {turned.Generation}. A peer that sees a new key rejects the older ones."
+                : $"New keys for {whose}: generation {turned.Generation}. The previous keys stay valid until the next rotation; --at-once invalidates them now."));
         if (!reply.Unknown)
             return ExitCode.Ok;
         await KeyNameDoubt.WarnAsync(run, node, service, [(await node.Operator.GetStatusAsync(new GetStatusRequest(), node.Within(cancellationToken))).Node.NodeId], cancellationToken);

@@ -13,8 +13,8 @@ internal static class TrustSeenCommands
     {
         var from = new Argument<string>("FROM") { Description = "Who calls, by name" };
         var to = new Argument<string>("TO") { Description = "Who is called, by api or instance" };
-        var method = new Argument<string?>("METHOD") { Description = "'Greet' or 'galumph.Galumph/Greet'; nothing: a method that no rule names", Arity = ArgumentArity.ZeroOrOne };
-        var command = new TaughtCommand("why", "Says whether a call may be made, which rule decides it, and where none does, which comes nearest.")
+        var method = new Argument<string?>("METHOD") { Description = "'Greet' or 'galumph.Galumph/Greet'; omit it for any method that no rule names", Arity = ArgumentArity.ZeroOrOne };
+        var command = new TaughtCommand("why", "Shows whether a call is allowed, and the deciding rule or the closest match.")
         {
             Examples = [("crux trust why web galumph2 galumph.Galumph/Register", "exit code 0: it may; 1: it may not"), ("crux trust why web galumph2", "whether it may call all methods, and which rules speak of some")],
         };
@@ -31,7 +31,7 @@ internal static class TrustSeenCommands
 
     public static TaughtCommand CreateLog(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("log", "Shows the calls to this node's services that no rule allowed, counted by kind: what was refused, and what passed.")
+        var command = new TaughtCommand("log", "Counts the calls to this node's services that no rule allowed, both refused and passed.")
         {
             Examples = [("crux trust log", "the newest first"), ("crux trust log --json | jq '.calls[] | select(.passed | not)'", "only what was refused")],
         };
@@ -47,7 +47,7 @@ internal static class TrustSeenCommands
     {
         var accept = new Option<bool>("--accept") { Description = "Make these rules; needs --operator-key" };
         var key = options.OperatorKey;
-        var command = new TaughtCommand("learn", "Proposes rules: from the calls to this node's services that passed, and from whom their authors expect.")
+        var command = new TaughtCommand("learn", "Proposes rules from the calls that this node's services received, and from the callers that they declare.")
         {
             Examples = [("crux trust learn", "look first; on each node that serves"), ("crux trust learn --accept --operator-key prod.operator", "and make them")],
         };
@@ -60,7 +60,7 @@ internal static class TrustSeenCommands
                 return run.AskAsync((node, stop) => ProposeAsync(run, node, stop), token);
             return parsed.GetValue(key) is { } path
                 ? run.AskAsync((node, stop) => AcceptAsync(run, node, path, stop), token)
-                : Task.FromResult(run.Fail(ExitCode.Usage, "To accept the proposals is to change the rules: name the operator's key with --operator-key FILE."));
+                : Task.FromResult(run.Fail(ExitCode.Usage, "Accepting the proposals changes the rules: name the operator's key with --operator-key FILE."));
         });
         return command;
     }
@@ -110,8 +110,8 @@ internal static class TrustSeenCommands
         terminal.Out.WriteLine(question.Verdict switch
         {
             { Ground: TrustGround.Allowed } => $"Yes: {caller} may call {all} of {target}.",
-            { Ground: TrustGround.Denied } => $"No: a rule denies it to {caller}, and that goes before every rule that allows.",
-            _ when IsForNeighbours(question, method) => "No, unless it runs on the same node: no rule allows it, and that method knows no mode.",
+            { Ground: TrustGround.Denied } => $"No: a rule denies it to {caller}, and deny rules override allow rules.",
+            _ when IsForNeighbours(question, method) => "No, unless it runs on the same node: no rule allows it, and modes do not apply to that method.",
             { IsPermitted: true } => $"Yes, though no rule allows {(method is null ? all : "it")}: {target} is in mode {mode}.",
             _ => $"No: no rule allows {(method is null ? all : "it")}, and {target} is in mode {mode}.",
         });
@@ -180,11 +180,11 @@ internal static class TrustSeenCommands
                     proposals.Count > 0 ? "This is what passed on this node. Make these rules with 'crux trust learn --accept --operator-key FILE'; each makes its service strict, unless a mode was set."
                     : calls.Count == 0 ? "Nothing to propose: this node's services have had no call since it started, or rules allowed them all."
                     : page is not null ? "Nothing to propose."
-                    : "Nothing to propose: what passed on this node, rules speak of.");
+                    : "Nothing to propose: rules already cover every call that passed on this node.");
             });
         run.Warn(page ?? "");
         if (calls.Count(call => !call.Passed && !call.Denied) is var refused and > 0)
-            run.Warn($"{refused} kind{(refused == 1 ? "" : "s")} of calls that no rule speaks of {(refused == 1 ? "was" : "were")} refused, and what is refused is not proposed. See 'crux trust log', and 'crux trust allow' for those that should pass.");
+            run.Warn($"{refused} kind{(refused == 1 ? "" : "s")} of calls that match no rule {(refused == 1 ? "was" : "were")} refused, and what is refused is not proposed. See 'crux trust log', and 'crux trust allow' for those that should pass.");
         if (calls.Count == 0)
             await PointElsewhereAsync(run, node, "learn", cancellationToken);
         return ExitCode.Ok;

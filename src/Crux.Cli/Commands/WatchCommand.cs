@@ -8,12 +8,12 @@ using Grpc.Core;
 
 namespace Crux.Cli.Commands;
 
-/// <summary><c>crux watch</c>: what happens from now on, until Ctrl-C.</summary>
+/// <summary><c>crux watch</c>: stream this node's events, until Ctrl-C.</summary>
 internal static class WatchCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var command = new TaughtCommand("watch", "Shows what happens on this node from now on. Ctrl-C ends it, with exit code 0.")
+        var command = new TaughtCommand("watch", "Streams this node's events. Ctrl-C ends it, with exit code 0.")
         {
             Examples =
             [

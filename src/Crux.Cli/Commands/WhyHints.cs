@@ -19,7 +19,7 @@ internal static class WhyHints
     public static IEnumerable<string> Of(RuleSheet sheet, TrustParty caller, TrustParty target, string path)
     {
         if (sheet.Reply.Missing)
-            yield return "There are newer rules, which this node doesn't have yet: this is by those before.";
+            yield return "Newer rules have not reached this node yet; this answer uses the older ones.";
         if (path.StartsWith("/-/", StringComparison.Ordinal) && path != "/-/-"
             && RuleQuestion.AboutSome(sheet.Set, caller, target).SelectMany(rule => rule.Methods).FirstOrDefault(named => named.EndsWith('*')) is { } whole)
             yield return $"A rule speaks of {whole}. If the method is one of those, ask for {whole[..^1]}{path[3..]}.";

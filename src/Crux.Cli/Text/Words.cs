@@ -67,8 +67,8 @@ internal static class Words
     public static string About(StewardState steward, string note) => steward switch
     {
         _ when note.Length > 0 => $"{char.ToUpperInvariant(note[0])}{note[1..].TrimEnd('.')}.{(steward == StewardState.Ready ? "" : " See 'crux leader'.")}",
-        StewardState.Absent => "Steward is away: this is what this node last heard. See 'crux leader'.",
-        StewardState.Rebuilding => "Steward is being rebuilt: this is true, and not yet everything. See 'crux leader'.",
+        StewardState.Absent => "The steward is unreachable: this answer comes from the node's cache. See 'crux leader'.",
+        StewardState.Rebuilding => "The steward is rebuilding the registry: this answer may be incomplete. See 'crux leader'.",
         _ => "",
     };
 

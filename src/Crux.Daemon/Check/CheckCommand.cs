@@ -16,8 +16,8 @@ internal static class CheckCommand
         var command = new Command(
             "check",
             """
-            Says whether this machine can run a node as configured, a line for each thing looked at, with the remedy.
-            Takes what 'fulcrum run' takes. Exit code 0 if nothing fails (warnings may be there), 3 otherwise.
+            Checks whether this machine can run a node as configured, and suggests a fix for each problem.
+            Takes the options of 'fulcrum run'. Exits with 3 if a check fails, otherwise with 0, even with warnings.
             Run it while no fulcrum runs here: it tries the ports.
             """)
         {

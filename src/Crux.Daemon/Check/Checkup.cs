@@ -55,7 +55,7 @@ internal static class Checkup
         try
         {
             CruxNode.CheckIdentities(path);
-            return Finding.Ok("identities", "It can be told which local user may be which service.");
+            return Finding.Ok("identities", "The node can identify local users and the services that they may run.");
         }
         catch (NodeStartException problem)
         {

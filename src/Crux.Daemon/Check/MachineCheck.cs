@@ -26,7 +26,7 @@ internal static class MachineCheck
     private static Finding Clock()
     {
         if (!File.Exists(ClockPath))
-            return Finding.Warn("clock", $"{ClockPath} can't be read: what the clock is made of is unknown.");
+            return Finding.Warn("clock", $"{ClockPath} can't be read: the clock source is unknown.");
         var source = File.ReadAllText(ClockPath).Trim();
         return SlowClocks.Contains(source)
             ? Finding.Warn("clock", $"The clock source is {source}: reading it is slow. See /sys/devices/system/clocksource/clocksource0/available_clocksource for a better one.")

@@ -9,35 +9,35 @@ internal sealed class NodeFlags
 {
     private readonly Option<string?> _config = new("--config") { Description = "Read this appsettings.json instead of the one in the working directory.", HelpName = "PATH" };
     private readonly Option<string?> _flock = new("--flock") { Description = "The flock's name. Needed.", HelpName = "NAME" };
-    private readonly Option<string?> _bloc = new("--bloc") { Description = "The bloc's id: only nodes of one bloc flock together. Needed.", HelpName = "NAME" };
-    private readonly Option<string?> _flockFile = new("--flock-file") { Description = "The flock file that 'crux secret new' made. Needed.", HelpName = "PATH" };
-    private readonly Option<string?> _address = new("--address") { Description = "This node's own address, IPv4 or IPv6, as all of its flock. Default: that of the interface; of several, the one in a --range, or that leads to a --contact.", HelpName = "IP" };
+    private readonly Option<string?> _bloc = new("--bloc") { Description = "The bloc (site) of this node; only nodes of the same bloc form a flock. Required.", HelpName = "NAME" };
+    private readonly Option<string?> _flockFile = new("--flock-file") { Description = "The flock file that 'crux secret new' made. Required.", HelpName = "PATH" };
+    private readonly Option<string?> _address = new("--address") { Description = "This node's address; a flock is all IPv4 or all IPv6. Default: the interface's address, or with several, the one in a --range or on the route to a --contact.", HelpName = "IP" };
     private readonly Option<int?> _port = new("--port") { Description = "The flock's port, UDP and TCP, alike on all nodes. Default: 23123.", HelpName = "PORT" };
 
     private readonly Option<string[]> _range = new("--range")
     {
-        Description = "Where other nodes may be; can be repeated. Default: the own prefix, narrowed to /22, or /118 of IPv6. A range that holds the own address replaces that.",
+        Description = "An address range to search for nodes; can be repeated. Default: this node's subnet, at most a /22 (IPv6: /118). A range that contains this node's address replaces the default.",
         HelpName = "CIDR",
     };
 
     private readonly Option<string[]> _contact = new("--contact")
     {
-        Description = "The address of a node that is asked at once, in the ranges or beyond; can be repeated. One that answers is enough. Default: none.",
+        Description = "A node to contact at start, inside or outside the ranges; can be repeated. One that answers is enough. Default: none.",
         HelpName = "ADDRESS[:PORT]",
     };
 
-    private readonly Option<string?> _name = new("--name") { Description = "What people call this node. Default: the host's name.", HelpName = "NAME" };
+    private readonly Option<string?> _name = new("--name") { Description = "This node's name. Default: the host's name.", HelpName = "NAME" };
     private readonly Option<string?> _rack = new("--rack") { Description = "The rack that this machine stands in: clients prefer services in their own.", HelpName = "NAME" };
     private readonly Option<string?> _state = new("--state") { Description = "Where the node keeps its key. Default: /var/lib/crux.", HelpName = "DIRECTORY" };
     private readonly Option<string?> _socket = new("--socket") { Description = "The Unix socket for local processes. Default: /run/crux/reeve.sock.", HelpName = "PATH" };
 
-    private readonly Option<TimeSpan?> _keyPeriod = new("--key-period") { Description = "After which time processes replace their keys, such as 12h. Default: 1d.", HelpName = "TIME", CustomParser = ReadPeriod };
-    private readonly Option<string?> _identities = new("--identities") { Description = "Which local user or cgroup may be which service. Default: /etc/crux/identities, if it is there.", HelpName = "PATH" };
+    private readonly Option<TimeSpan?> _keyPeriod = new("--key-period") { Description = "How often processes rotate their keys, such as 12h. Default: 1d.", HelpName = "TIME", CustomParser = ReadPeriod };
+    private readonly Option<string?> _identities = new("--identities") { Description = "The file that maps local users and cgroups to service names. Default: /etc/crux/identities, if it is there.", HelpName = "PATH" };
     private readonly Option<string?> _list = new("--list") { Description = "A khan file that this node runs by itself, with or without a flock. Default: none.", HelpName = "FILE" };
     private readonly Option<string?> _launcher = new("--launcher") { Description = "The folder of a launcher that runs as its own service. Default: the node starts one when needed.", HelpName = "DIRECTORY" };
 
-    private readonly Option<string?> _socketRole = new("--socket-role") { Description = "What root may do with crux over the socket: view, operate or trust. Default: trust.", HelpName = "ROLE" };
-    private readonly Option<string?> _socketGroupRole = new("--socket-group-role") { Description = "What others may whom the socket's group lets in: none too. Default: view.", HelpName = "ROLE" };
+    private readonly Option<string?> _socketRole = new("--socket-role") { Description = "The role of root on the local socket: view, operate or trust. Default: trust.", HelpName = "ROLE" };
+    private readonly Option<string?> _socketGroupRole = new("--socket-group-role") { Description = "The role of other users in the socket's group: none, view, operate or trust. Default: view.", HelpName = "ROLE" };
 
     /// <summary>Adds all flags to a command.</summary>
     public void AddTo(Command command)

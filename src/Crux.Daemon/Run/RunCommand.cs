@@ -18,7 +18,7 @@ internal static class RunCommand
             "run",
             """
             Makes this machine a node, until SIGTERM, SIGHUP or Ctrl-C: then it drains, says goodbye and ends with 0.
-            A second SIGTERM or Ctrl-C ends it at once. Under systemd it tells when it is ready, and keeps the watchdog.
+            A second SIGTERM or Ctrl-C ends it at once. Under systemd it reports readiness and notifies the watchdog.
             """);
         flags.AddTo(command);
         command.SetAction((parsed, cancellation) => RunAsync(flags, parsed, cancellation));

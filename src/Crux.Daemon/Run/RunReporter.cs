@@ -60,7 +60,7 @@ internal sealed partial class RunReporter(ILogger logger, ISystemdNotifier syste
     [LoggerMessage(EventId = 5103, Level = LogLevel.Information, Message = "Gone.")]
     private partial void LogStopped();
 
-    [LoggerMessage(EventId = 5104, Level = LogLevel.Error, Message = "The flock's loop hangs: the watchdog is not told, and systemd will start this service again.")]
+    [LoggerMessage(EventId = 5104, Level = LogLevel.Error, Message = "The flock's loop hangs: watchdog notifications have stopped, so systemd will restart this service.")]
     private partial void LogHangs();
 
     [LoggerMessage(EventId = 5105, Level = LogLevel.Warning, Message = "Nobody reads these settings; are they typing errors? {Keys}")]
