@@ -208,11 +208,11 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         // A Failure inside came from our own way to the socket, and says it best.
         _ when problem.Status.DebugException?.GetBaseException() is Failure failure => (failure.ExitCode, failure.Message),
         StatusCode.DeadlineExceeded => (ExitCode.Timeout,
-            $"The node took the call and did not answer within {SpanText.Brief(Timeout)}. Give it longer with --timeout 30s, or see 'journalctl -u fulcrum'."
+            $"The node accepted the call but did not answer within {SpanText.Brief(Timeout)}. Give it longer with --timeout 30s, or see 'journalctl -u fulcrum'."
             + TimeoutAdvice.For(CruxCommand.PathOf(parsed), parsed.CommandResult.Command.Options.Contains(options.Believe))),
         StatusCode.InvalidArgument => (ExitCode.Usage, problem.Status.Detail),
         StatusCode.Unimplemented => (ExitCode.Refused,
-            "This node's fulcrum doesn't know that command: it is of another version than crux. Compare 'crux --version' with 'fulcrum --version'."),
+            "This node's fulcrum doesn't know that command: its version differs from crux's. Compare 'crux --version' with 'fulcrum --version'."),
         StatusCode.PermissionDenied => (ExitCode.Refused, problem.Status.Detail),
         StatusCode.FailedPrecondition => (ExitCode.Refused, problem.Status.Detail),
         StatusCode.Unavailable or StatusCode.Internal when problem.Status.DebugException is not null && Host is { } host => (ExitCode.Refused,

@@ -27,7 +27,7 @@ internal static class KeyNameDoubt
             }
             else if (answer.State != KeyNameState.Known)
             {
-                run.Warn($"{NameOf(answer.NodeId)} does not say whether a process there has keys as '{service}': see that the name is right, with 'crux services' or 'crux trust log'.");
+                run.Warn($"{NameOf(answer.NodeId)} does not say whether a process there has keys as '{service}': check the name with 'crux services' or 'crux trust log'.");
             }
         }
         return isUnknown;

@@ -17,7 +17,7 @@ internal static class LocalDoctor
     /// <summary>What is wrong here, first that no node answers.</summary>
     public static IEnumerable<DoctorFinding> Look(string whyNobodyAnswers)
     {
-        yield return Trouble("no-node", whyNobodyAnswers, "'journalctl -u fulcrum' tells why it ended; 'fulcrum check' with its flags looks at everything that it needs.");
+        yield return Trouble("no-node", whyNobodyAnswers, "'journalctl -u fulcrum' shows why it stopped; 'fulcrum check' with the same flags checks everything that it needs.");
         if (Address() is { } address)
             yield return address;
         if (Port() is { } port)
@@ -73,7 +73,7 @@ internal static class LocalDoctor
                 catch (FlockFileException problem) when (problem.Fault == FlockFileFault.ForeignOwner)
                 {
                     // Whoever asks need not be the user that fulcrum runs as, and then this is as it should be.
-                    findings.Add(new DoctorFinding { Code = "flock-file", What = $"{path} belongs to another user than you: right if fulcrum runs as that one. 'fulcrum check' as that user looks into it." });
+                    findings.Add(new DoctorFinding { Code = "flock-file", What = $"{path} belongs to another user, which is correct if fulcrum runs as that user. Run 'fulcrum check' as that user to check the file." });
                 }
                 catch (FlockFileException problem)
                 {
@@ -83,7 +83,7 @@ internal static class LocalDoctor
         }
         catch (UnauthorizedAccessException)
         {
-            findings.Add(Trouble("flock-file", $"You may not look into {FlockFiles}.", "Run it with sudo."));
+            findings.Add(Trouble("flock-file", $"You have no permission to read {FlockFiles}.", "Run it with sudo."));
         }
         return findings;
     }

@@ -18,7 +18,7 @@ internal static class NodeNames
         if (words.Count == 0)
             return [];
         if (words.Count > OrderNodes.MaxNodes)
-            throw new Failure(ExitCode.Usage, $"One order names at most {OrderNodes.MaxNodes} nodes: give it in several.");
+            throw new Failure(ExitCode.Usage, $"One order names at most {OrderNodes.MaxNodes} nodes: split them over several commands.");
         var (known, unnamed) = await AllAsync(node, cancellationToken);
         return [.. words.Select(word =>
         {
@@ -28,14 +28,14 @@ internal static class NodeNames
             // An id is taken as it is: the node may be of those that nobody here has seen for long.
             if (NodeId.TryParse(word, out var id))
                 return NamedAfter(id, known) is { } other
-                    ? throw new Failure(ExitCode.Refused, $"'{word}' is the id of one node and the name of another: give that one by its own id, {Words.Hex(other)}, and the first by its name or address.")
+                    ? throw new Failure(ExitCode.Refused, $"'{word}' is the id of one node and the name of another: give the second by its own id, {Words.Hex(other)}, and the first by its name or address.")
                     : id;
             // Which of two members keeps their name is chance.
             var fitting = known.Where(it => it.Name == word || it.Name == NameTaken.Suffixed(word, NodeId.Read(it.NodeId.Span)) || IsAt(it.Address, word)).Select(it => it.NodeId).Distinct().ToList();
             return fitting switch
             {
                 [var one] => NodeId.Read(one.Span),
-                [] when unnamed > 0 => throw new Failure(ExitCode.Refused, $"This node has yet to fetch the names of {unnamed} members, and '{word}' is none of the others: give its id, or ask the leader, which has them all."),
+                [] when unnamed > 0 => throw new Failure(ExitCode.Refused, $"This node has yet to fetch the names of {unnamed} members, and '{word}' matches no known name: give its id, or ask the leader, which has them all."),
                 [] => throw new Failure(ExitCode.Refused, $"No node is called '{word}': give {InWords}."),
                 _ => throw new Failure(ExitCode.Refused, $"'{word}' fits {fitting.Count} nodes: give an id, {string.Join(" or ", fitting.Select(Words.Hex))}."),
             };

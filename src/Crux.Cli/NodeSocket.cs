@@ -78,7 +78,7 @@ internal static class NodeSocket
         }
         catch (Exception hidden) when (hidden is IOException or UnauthorizedAccessException)
         {
-            return $"its folder is closed to you ('ls -ld {Path.GetDirectoryName(path)}' says for whom it is open)";
+            return $"you have no access to its folder ('ls -ld {Path.GetDirectoryName(path)}' shows who has)";
         }
     }
 }

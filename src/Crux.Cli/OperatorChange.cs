@@ -41,7 +41,7 @@ internal static class OperatorChange
                 terminal.Out.WriteLine($"Operator '{name}' has the role '{role.ToString().ToLowerInvariant()}': order {sequence}, {node.Spread}.");
                 terminal.Out.WriteLine($"Operators now: {after}.");
                 if (made is not null)
-                    Paragraph.Write(terminal.Out, terminal, new Cell(" "), $"{made} is the key: hand it over by a safe way, and keep no copy.");
+                    Paragraph.Write(terminal.Out, terminal, new Cell(" "), $"{made} is the key: hand it over securely, and keep no copy.");
             });
         file.IsTold();
         return ExitCode.Ok;
@@ -62,7 +62,7 @@ internal static class OperatorChange
                 terminal.Out.WriteLine($"Operator '{name}' may give no more orders: order {sequence}, {node.Spread}.");
                 terminal.Out.WriteLine($"Operators now: {after}.");
             });
-        run.Warn($"What {name} had ordered still stands: see 'crux audit'. Take back what should not, with 'crux trust' and 'crux node'.");
+        run.Warn($"The earlier orders of {name} stay in effect: see 'crux audit'. Undo unwanted ones with 'crux trust' and 'crux node'.");
         return ExitCode.Ok;
     }
 

@@ -18,7 +18,7 @@ internal static class OperatorOrders
         command.Validators.Add(result =>
         {
             if (!options.NamesOperatorKey(result))
-                result.AddError($"This needs an operator key: name it with --operator-key FILE or {GlobalOptions.OperatorKeyVariable}, NAME.operator of 'crux secret new' or of 'crux operator key'");
+                result.AddError($"This needs an operator key: name it with --operator-key FILE or {GlobalOptions.OperatorKeyVariable}. It is the NAME.operator file from 'crux secret new' or 'crux operator key'");
         });
     }
 
@@ -82,7 +82,7 @@ internal static class OperatorOrders
     {
         node.Scrutiny!.Remember(order);
         if (unwritten.Length > 0)
-            throw new Failure(ExitCode.Refused, $"The order is taken, and others are told, but this node would not know it after a restart: {unwritten} It goes on trying; 'crux doctor' tells when it can't.");
+            throw new Failure(ExitCode.Refused, $"The order was accepted and is being sent to the other members, but this node would lose it in a restart: {unwritten} It keeps retrying; 'crux doctor' shows whether it still fails.");
         (node.Taken, node.Unheard) = (order.Sequence, unheard);
     }
 
@@ -99,7 +99,7 @@ internal static class OperatorOrders
         // Said in the order: by the time a newcomer hears of it, its signer may have another role, or none.
         var isFirm = CheckRole(reply, key, keyPath, kind) == OperatorRole.Trust && kind is OrderKind.Approve or OrderKind.Deny;
         if (isFirm && payload.Length == OperatorOrder.MaxPayloadBytes)
-            throw new Failure(ExitCode.Usage, $"One such order names at most {OrderNodes.MaxNodes - 1} nodes: give it in several.");
+            throw new Failure(ExitCode.Usage, $"One such order names at most {OrderNodes.MaxNodes - 1} nodes: split them over several commands.");
         var order = key.Sign(kind, reply, isFirm ? OrderNodes.Firmly(payload.Span) : payload.Span);
         scrutiny.Check(order, rulesBefore);
         return order;
@@ -119,7 +119,7 @@ internal static class OperatorOrders
     /// <exception cref="Failure">They can't be read.</exception>
     public static OperatorRoster RosterOf(GetAuthorityReply reply) => reply.Roster.IsEmpty ? OperatorRoster.Empty : OperatorRoster.TryRead(reply.Roster.Span, out var roster)
         ? roster
-        : throw new Failure(ExitCode.Refused, "The node's operators are of another version than crux. Compare 'crux --version' with 'fulcrum --version'.");
+        : throw new Failure(ExitCode.Refused, "The node's operator list is in a format that this crux can't read. Compare 'crux --version' with 'fulcrum --version'.");
 
     /// <summary>Tells two operators' keys apart: eight hexadecimal digits.</summary>
     public static string Fingerprint(ReadOnlySpan<byte> publicKey) => Convert.ToHexStringLower(SHA256.HashData(publicKey).AsSpan(0, 4));
@@ -142,7 +142,7 @@ internal static class OperatorOrders
         if (own.Role < needed)
         {
             throw new Failure(ExitCode.Refused,
-                $"Operator '{own.Name}' has the role {Word(own.Role)}, and this takes {Word(needed)}. Ask whoever holds the root key: 'crux operator add {own.Name} --role ROLE'.");
+                $"Operator '{own.Name}' has the role {Word(own.Role)}, but this command needs {Word(needed)}. Ask whoever holds the root key: 'crux operator add {own.Name} --role ROLE'.");
         }
         return own.Role;
     }

@@ -38,7 +38,7 @@ internal sealed class OrderScrutiny(ClaimedAuthority claimed, KnownFlocks known,
     {
         CheckRoot();
         if (claimed.Root != ownKey)
-            new Doubt($"new machines would obey the root key {claimed.Root}, for which there is only this node's word. {CompareRoot}", claimed.Root).Raise(believed);
+            new Doubt($"new machines would obey the root key {claimed.Root}, which only this node reports. {CompareRoot}", claimed.Root).Raise(believed);
         return claimed.Reply.OperatorKey.Memory;
     }
 
@@ -53,7 +53,7 @@ internal sealed class OrderScrutiny(ClaimedAuthority claimed, KnownFlocks known,
             CheckAge("operators", RosterSequence, _seen.RosterSequence);
         if (rulesBefore is not null && !claimed.Stands(rulesBefore))
         {
-            new Doubt($"the node's rules are by order {rulesBefore.Sequence}, which no present operator of this flock has signed, and all of them would hold everywhere. "
+            new Doubt($"the node's rules come from order {rulesBefore.Sequence}, which no current operator of this flock has signed, and this change would apply them all to every member. "
                 + "A removed operator signed them, or they are forged. Read them with 'crux trust rules', here and on another member.", rulesBefore.Digest).Raise(believed);
         }
         var rulesSequence = rulesBefore?.Sequence ?? 0;
@@ -71,7 +71,7 @@ internal sealed class OrderScrutiny(ClaimedAuthority claimed, KnownFlocks known,
         }
         catch (Failure unkept)
         {
-            Unkept = $"{unkept.Message} Without it a node that shows old operators or rules is not found out. Name the key by a link in a folder that can be written.";
+            Unkept = $"{unkept.Message} Without it crux can't detect a node that shows outdated operators or rules. Put a link to the key in a writable folder, and use that path.";
         }
     }
 
@@ -81,7 +81,7 @@ internal sealed class OrderScrutiny(ClaimedAuthority claimed, KnownFlocks known,
     private void CheckRoot()
     {
         if (IsRootDisputed)
-            new Doubt($"the node names the root key {claimed.Root}, and this key has met another ({known.Path}). {CompareRoot}", claimed.Root).Raise(believed);
+            new Doubt($"the node names the root key {claimed.Root}, but another one is on record for this key ({known.Path}). {CompareRoot}", claimed.Root).Raise(believed);
     }
 
     private void CheckSequence()
@@ -93,8 +93,8 @@ internal sealed class OrderScrutiny(ClaimedAuthority claimed, KnownFlocks known,
         // The thief of a node may have an operator's key too, or a former one's.
         if (highest - sure <= WorstClock.TotalMilliseconds && RosterSequence >= _seen.RosterSequence && claimed.Standing.FirstOrDefault()?.Sequence >= highest)
             return;
-        new Doubt($"the node wants a number above {highest}, which is ahead of this machine's clock, and does not prove the need. Such an order would go before later ones. "
-            + "Look at the clock, and whether another member says the same.").Raise(believed);
+        new Doubt($"the node asks for an order number above {highest}, which is ahead of this machine's clock, and shows no order that justifies it. Such an order would override later ones. "
+            + "Check the clock, and whether another member asks for the same.").Raise(believed);
     }
 
     private void CheckAge(string what, ulong shown, ulong seen)

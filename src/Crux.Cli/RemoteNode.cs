@@ -89,16 +89,16 @@ internal sealed class RemoteNode : IDisposable
     private Failure Explain(Exception problem, NodeId? shown) => problem switch
     {
         AuthenticationException when shown is { } other && _pinned is { } pin => new(ExitCode.Refused,
-            $"At {_address} is node {other}, and not {pin}. If that machine was set up anew, 'crux status' on it shows its id; if not, someone may be intercepting the connection."),
+            $"The node at {_address} is {other}, not {pin}. If that machine was reinstalled, 'crux status' on it shows its id; if not, someone may be intercepting the connection."),
         AuthenticationException when shown is { } stranger => new(ExitCode.Refused,
-            $"At {_address} is node {stranger}, and nothing here says that it is of your flock. Compare that with what 'crux status' shows on the machine, and give it once with --node-id {stranger}: "
-            + $"the flock's other nodes are known by it then ({Known.Path})."),
+            $"The node at {_address} is {stranger}, which is not a known member of your flock. Compare that with what 'crux status' shows on the machine, and give it once with --node-id {stranger}: "
+            + $"crux then learns the flock's other nodes from it ({Known.Path})."),
         IOException or SocketException { SocketErrorCode: SocketError.ConnectionReset } when shown is null => new(ExitCode.Unreachable,
             $"{_address} closed the connection before the TLS handshake. A node rate-limits a machine that made too many or too costly handshakes, for up to 75 s after the last: try again then, "
             + "or try another node. If this persists, a process on this machine keeps connecting there, or that is not a Crux node."),
         AuthenticationException or IOException => new(ExitCode.Refused,
             $"{_address} ended the connection: it is not a Crux node, or it does not accept this operator key. See 'crux operator list' on a node."),
-        OperationCanceledException => new(ExitCode.Timeout, $"{_address} takes no connection within the time: off, cut off, or a firewall is in between. Try another node, or give it longer with --timeout 30s."),
+        OperationCanceledException => new(ExitCode.Timeout, $"{_address} did not accept a connection in time: it is off, unreachable, or behind a firewall. Try another node, or give it longer with --timeout 30s."),
         SocketException { SocketErrorCode: SocketError.ConnectionRefused } => new(ExitCode.Unreachable, $"Nobody listens at {_address}: fulcrum does not run there, or has another port. See 'crux members' for addresses."),
         _ => new(ExitCode.Unreachable, $"{_address} can't be reached: {problem.Message}."),
     };

@@ -36,8 +36,8 @@ internal static class Rotation
         if (isDone)
             return ExitCode.Ok;
         run.Warn(keys.Missing.Count > 0
-            ? $"Not done: these members don't hold generation {keys.Next} yet: {string.Join(", ", keys.Missing)}. It goes on by itself; to go on without them: crux key rotate --exclude NODE. While the secret is being replaced, an excluded node needs the new flock file and a restart."
-            : "Not done yet; it goes on by itself. See 'crux key show'.");
+            ? $"Not done: these members don't hold generation {keys.Next} yet: {string.Join(", ", keys.Missing)}. The rotation continues in the background; to finish without them: crux key rotate --exclude NODE. While the secret is being replaced, an excluded node needs the new flock file and a restart."
+            : "Not done yet; the rotation continues in the background. See 'crux key show'.");
         return ExitCode.No;
     }
 

@@ -29,7 +29,7 @@ internal sealed class RuleSheet
             return new(reply, null);
         return SignedRules.TryRead(reply.SignedRules.Span, out var source)
             ? new(reply, source)
-            : throw new Failure(ExitCode.Refused, "The node's rules are of another version than crux. Compare 'crux --version' with 'fulcrum --version'.");
+            : throw new Failure(ExitCode.Refused, "The node's rules are in a format that this crux can't read. Compare 'crux --version' with 'fulcrum --version'.");
     }
 
     /// <summary>Names a rule for 'crux trust drop': eight hexadecimal digits of its hash.</summary>
@@ -55,6 +55,6 @@ internal sealed class RuleSheet
     public void WarnOfLost(CommandRun run)
     {
         if (Reply.Missing)
-            run.Warn("There were newer rules, and no member that answers has them. They are lost, and this was made from those before: look whether something is missing with 'crux trust rules'.");
+            run.Warn("Newer rules existed, but no reachable member has them. They are lost, and this change is based on the older rules: check for missing rules with 'crux trust rules'.");
     }
 }

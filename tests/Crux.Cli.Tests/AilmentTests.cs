@@ -10,10 +10,10 @@ public sealed class AilmentTests
     private static readonly Instant Now = new(TimeSpan.TicksPerHour);
 
     [Theory]
-    [InlineData(false, 1, 20, "stalls", "This node stood still for 20.0 s, until 4 s ago.")]
-    [InlineData(false, 3, 0.6, "stalls", "This node stood still 3 times within two minutes, for up to 0.6 s, the last time 4 s ago.")]
-    [InlineData(true, 7, 0.9, "stalls", "This node stood still 7 times within two minutes, for up to 0.9 s, the last time 4 s ago. For that it takes longer to find out who is gone.")]
-    [InlineData(true, 0, 0, "lags", "This node can't keep up with its flock, and takes longer to find out who is gone.")]
+    [InlineData(false, 1, 20, "stalls", "This node stalled for 20.0 s, until 4 s ago.")]
+    [InlineData(false, 3, 0.6, "stalls", "This node stalled 3 times within two minutes, for up to 0.6 s, the last time 4 s ago.")]
+    [InlineData(true, 7, 0.9, "stalls", "This node stalled 7 times within two minutes, for up to 0.9 s, the last time 4 s ago. As a result it takes longer to detect failed members.")]
+    [InlineData(true, 0, 0, "lags", "This node can't keep up with its flock, and takes longer to detect failed members.")]
     public async Task Lack_of_processor_time_is_told_by_status_and_doctor(bool lags, int stalls, double seconds, string code, string what)
     {
         await using var node = await StartAsync(Stalled(stalls, seconds) with { Lags = lags, Doubted = 30 });
@@ -34,8 +34,8 @@ public sealed class AilmentTests
     }
 
     [Theory]
-    [InlineData(0.27, 0, "Of the last beats that members sent this node, 27 % did not arrive.")]
-    [InlineData(0, 41, "Members doubted this node 41 times within a minute: they miss what it sends, or it does not hear them.")]
+    [InlineData(0.27, 0, "Of the recent heartbeats that members sent this node, 27 % did not arrive.")]
+    [InlineData(0, 41, "Members suspected this node 41 times within a minute: its datagrams don't reach them, or theirs don't reach it.")]
     public async Task Loss_that_is_over_is_a_warning_which_the_doctor_explains(double beatsLost, int doubted, string what)
     {
         await using var node = await StartAsync(FlockCondition.Well with { BeatsLost = beatsLost, Doubted = doubted }, Line(2, 100, 100, 100));
@@ -52,15 +52,15 @@ public sealed class AilmentTests
 
         Assert.Empty(await AilmentsAsync(node));
         Assert.Equal(
-            ("outage", false, "42 s ago, answers of node2 were lost for a moment while others came. For 10 minutes from then this node asks for longer before it takes a member for gone."),
+            ("outage", false, "42 s ago, replies from node2 were lost for a moment while others arrived. For 10 minutes from then this node probes for longer before it considers a member failed."),
             (await FindingsAsync(node))[^1]);
     }
 
     [Theory]
-    [InlineData(100, 70, 70, "Of 100 probes to node2, 30 were lost on the way there; of its 70 answers, 0 on the way here.")]
-    [InlineData(100, 100, 90, "Of 100 probes to node2, 0 were lost on the way there; of its 100 answers, 10 on the way here.")]
-    [InlineData(90, null, 54, "Of 90 probes to node2, 54 came back answered.")]
-    [InlineData(300, null, 1, "Of 300 probes to node2, 1 came back answered.")]
+    [InlineData(100, 70, 70, "Of 100 probes to node2, 30 were lost on the way there; of its 70 answers, 0 were lost on the way back.")]
+    [InlineData(100, 100, 90, "Of 100 probes to node2, 0 were lost on the way there; of its 100 answers, 10 were lost on the way back.")]
+    [InlineData(90, null, 54, "Of 90 probes to node2, 54 were answered.")]
+    [InlineData(300, null, 1, "Of 300 probes to node2, 1 were answered.")]
     public async Task One_bad_line_is_laid_at_that_members_door(int probes, int? arrived, int answered, string what)
     {
         await using var node = await StartAsync(FlockCondition.Well with { BeatsLost = 0.2 }, Line(2, probes, arrived, answered), Line(10, 100, 100, 100));
@@ -76,7 +76,7 @@ public sealed class AilmentTests
         await using var node = await StartAsync(FlockCondition.Well, Line(2, 300, null, 1), Line(10, 110, 10, 10));
 
         Assert.Equal(
-            ("loss", true, "Datagrams are lost between this node and each of the 2 members that it asked. Of 110 probes to node10, 100 were lost on the way there; of its 10 answers, 0 on the way here."),
+            ("loss", true, "Datagrams are lost between this node and each of the 2 members that it probed. Of 110 probes to node10, 100 were lost on the way there; of its 10 answers, 0 were lost on the way back."),
             Assert.Single(await FindingsAsync(node), finding => finding.IsTrouble));
     }
 
@@ -90,9 +90,9 @@ public sealed class AilmentTests
     }
 
     [Theory]
-    [InlineData(Untested.MemberRunsLate, "it says that it runs late")]
-    [InlineData(Untested.SelfRunsLate, "this node runs late")]
-    [InlineData(Untested.TooMany, "too many other lines are being tested from here")]
+    [InlineData(Untested.MemberRunsLate, "it reports that it is lagging")]
+    [InlineData(Untested.SelfRunsLate, "this node is lagging")]
+    [InlineData(Untested.TooMany, "too many other links are being tested from here")]
     public async Task A_line_that_was_not_tested_is_not_called_sound(Untested why, string told)
     {
         await using var node = await StartAsync(FlockCondition.Well, LineReport.Without(StaticNode.At(2), why), LineReport.Without(StaticNode.At(10), Untested.NoMember));

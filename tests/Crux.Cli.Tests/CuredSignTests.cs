@@ -15,7 +15,7 @@ public sealed class CuredSignTests
         await using var node = await StaticNode.StartAsync(it => it.Traffic.Now.DatagramsReceived = 100_000_000);
         node.Traffic.Now.DatagramsDropped = 500;
         node.Time.Advance(TimeSpan.FromMinutes(1));
-        Assert.Contains("500 datagrams found the queue full", Assert.Single(await WarningsAsync(node)), StringComparison.Ordinal);
+        Assert.Contains("500 datagrams were dropped", Assert.Single(await WarningsAsync(node)), StringComparison.Ordinal);
         Assert.Contains("(queue-full)", (await node.RunAsync("doctor")).Out, StringComparison.Ordinal);
         node.Time.Advance(TimeSpan.FromMinutes(1));
         Assert.Empty(await WarningsAsync(node));
@@ -54,7 +54,7 @@ public sealed class CuredSignTests
         node.Keys.Now = node.Keys.Now with { ShutOut = [new(StaticNode.Id(2), 1790, true)] };
         var finding = (await node.RunAsync("doctor", "10.0.0.2", "--json")).Json.GetProperty("findings")[0];
         Assert.Equal("shut-out", finding.GetProperty("code").GetString());
-        Assert.Matches(isTold ? "For that one: A firewall" : @"another id\.$", finding.GetProperty("remedy").GetString());
+        Assert.Matches(isTold ? "About the node that is there now: A firewall" : @"a new id\.$", finding.GetProperty("remedy").GetString());
     }
 
     private static async Task<List<string?>> WarningsAsync(StaticNode node) =>

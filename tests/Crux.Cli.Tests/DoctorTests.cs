@@ -299,8 +299,8 @@ public sealed class DoctorTests
     }
 
     [Theory]
-    [InlineData(true, null, "(rules-missing)", "services that start here answer nobody")]
-    [InlineData(false, "no space.", "(not-written)", "not on this node's disk: no space.")]
+    [InlineData(true, null, "(rules-missing)", "services that start here refuse all calls")]
+    [InlineData(false, "no space.", "(not-written)", "not saved on this node's disk: no space.")]
     public async Task Rules_that_a_node_or_its_disk_lacks_are_told_of(bool isMissing, string? notKept, string code, string warning)
     {
         await using var node = await StaticNode.StartAsync();
@@ -332,8 +332,8 @@ public sealed class DoctorTests
         await using var node = await StaticNode.StartAsync();
         var run = await node.RunAsync("doctor", "node7");
         Assert.Equal(ExitCode.Usage, run.Code);
-        Assert.Contains("is no address", run.Error, StringComparison.Ordinal);
-        Assert.Contains("a flock speaks one of the two", (await node.RunAsync("doctor", "fe80::1")).Error, StringComparison.Ordinal);
+        Assert.Contains("is neither an address nor a name", run.Error, StringComparison.Ordinal);
+        Assert.Contains("a flock can't mix the two", (await node.RunAsync("doctor", "fe80::1")).Error, StringComparison.Ordinal);
     }
 
     internal static async Task LoseNode2Async(StaticNode node, params Member[] newcomers)

@@ -101,7 +101,7 @@ public sealed class KeyTests
         using var folder = new TemporaryFolder();
         var run = await node.RunAsync("secret", "replace", "--out", folder.At("new.flock"), "--operator-key", node.WriteKey());
         Assert.Equal((ExitCode.Refused, false), (run.Code, File.Exists(folder.At("new.flock"))));
-        Assert.StartsWith("crux: This node has no keys", run.Error, StringComparison.Ordinal);
+        Assert.StartsWith("crux: This node has no flock keys", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -177,7 +177,7 @@ public sealed class KeyTests
         await using var node = await StaticNode.StartAsync(it => it.View.Start(view => view with { Members = [.. view.Members.Select(member => member.Id == StaticNode.Id(10) ? member with { Name = victim } : member)] }));
         var run = await node.RunAsync("node", "revoke", victim, "--operator-key", node.WriteKey());
         Assert.Equal(ExitCode.Refused, run.Code);
-        Assert.Contains($"give that one by its own id, {StaticNode.Id(10)}", run.Error, StringComparison.Ordinal);
+        Assert.Contains($"give the second by its own id, {StaticNode.Id(10)}", run.Error, StringComparison.Ordinal);
         Assert.Empty(node.Desk.Orders);
         Assert.Equal(ExitCode.Ok, (await node.RunAsync("node", "revoke", StaticNode.Id(10).ToString(), "--operator-key", node.KeyPath)).Code);
         Assert.Equal(ExitCode.Ok, (await node.RunAsync("node", "revoke", "node2", "--operator-key", node.KeyPath)).Code);

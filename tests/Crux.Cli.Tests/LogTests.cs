@@ -26,7 +26,7 @@ public sealed class LogTests
         Assert.Null(node.LogLevels.Find("Crux.Flock"));
         Assert.False(node.LogLevels.Any);
         Assert.Equal(2, changes);
-        Assert.Equal("No log level is overridden: the node's configuration holds.\n", (await node.RunAsync("log", "list")).Out);
+        Assert.Equal("No log level is overridden: the node's configuration applies.\n", (await node.RunAsync("log", "list")).Out);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class LogTests
         Assert.Equal(ExitCode.Ok, run.Code);
         Assert.Contains("Crux.Node.Flock", Assert.Single(Warnings(run)), StringComparison.Ordinal);
         Assert.Equal(LogLevel.Debug, node.LogLevels.Find("Crux.Flok"));
-        Assert.Contains("spelt", (await node.RunAsync("log", "list")).Out, StringComparison.Ordinal);
+        Assert.Contains("spelling", (await node.RunAsync("log", "list")).Out, StringComparison.Ordinal);
 
         static List<string> Warnings(Transcript run) => [.. run.Json.GetProperty("warnings").EnumerateArray().Select(warning => warning.GetString()!)];
     }

@@ -72,9 +72,9 @@ public sealed class LyingNodeTests : IAsyncLifetime
     public async Task Rules_of_its_own_are_not_signed_and_to_believe_some_is_not_to_believe_others()
     {
         ShowRules(_thief);
-        var doubt = await RefusesAsync(Alice, Allow, "no present operator");
+        var doubt = await RefusesAsync(Alice, Allow, "no current operator");
         ShowRules(_thief, TrustMode.Warn);
-        await RefusesAsync(Alice, $"{Allow} --believe {doubt}", "no present operator");
+        await RefusesAsync(Alice, $"{Allow} --believe {doubt}", "no current operator");
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class LyingNodeTests : IAsyncLifetime
     {
         await GiveAsync(Alice, "node approve node2");
         Desk.Lie = truth => truth with { OperatorKey = OperatorKey.ReadPublic($"{Alice}.pub") };
-        await RefusesAsync(Alice, "node approve node2", "this key has met another");
+        await RefusesAsync(Alice, "node approve node2", "another one is on record for this key");
     }
 
     [Theory, InlineData(false), InlineData(true)]
@@ -146,7 +146,7 @@ public sealed class LyingNodeTests : IAsyncLifetime
         await GiveAsync(Alice, "node approve node2");
         var own = Desk.Flock with { Flock = flock, OperatorKey = _thief.PublicKey, Roster = Desk.Roster };
         Desk.Lie = _ => own;
-        await RefusesAsync(Alice, Allow, "this key has met another");
+        await RefusesAsync(Alice, Allow, "another one is on record for this key");
 
         _node.Audit.Note(Sign(_thief, OrderKind.Admission, [0], own));
         Assert.Equal(ExitCode.No, (await RunAsync(Alice, "audit")).Code);
@@ -201,7 +201,7 @@ public sealed class LyingNodeTests : IAsyncLifetime
     public async Task A_memory_that_can_not_be_written_holds_up_no_order()
     {
         Directory.CreateDirectory($"{Alice}.flocks");
-        Assert.Contains("is not found out", (await GiveAsync(Alice, Allow)).Out, StringComparison.Ordinal);
+        Assert.Contains("can't detect a node that shows outdated", (await GiveAsync(Alice, Allow)).Out, StringComparison.Ordinal);
 
         var link = File.CreateSymbolicLink(_folder.At("link.operator"), Alice).FullName;
         await GiveAsync(link, "node approve node2");

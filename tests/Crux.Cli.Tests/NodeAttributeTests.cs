@@ -22,11 +22,11 @@ public sealed class NodeAttributeTests
         Assert.Contains("No space left", run.Error.ReplaceLineEndings(" "), StringComparison.Ordinal);
         run = await node.RunAsync("node", "approve", "node2", "--operator-key", node.WriteKey());
         Assert.Equal(ExitCode.Refused, run.Code);
-        Assert.Contains("would not know it after a restart", run.Error.ReplaceLineEndings(" "), StringComparison.Ordinal);
+        Assert.Contains("would lose it in a restart", run.Error.ReplaceLineEndings(" "), StringComparison.Ordinal);
         Assert.Single(node.Desk.Orders);
         run = await node.RunAsync("trust", "allow", "web", "galumph2", "--operator-key", node.KeyPath);
         Assert.Equal(ExitCode.Refused, run.Code);
-        Assert.Contains("would not know it after a restart", run.Error.ReplaceLineEndings(" "), StringComparison.Ordinal);
+        Assert.Contains("would lose it in a restart", run.Error.ReplaceLineEndings(" "), StringComparison.Ordinal);
     }
 
     [Theory]

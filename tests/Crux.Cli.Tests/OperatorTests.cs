@@ -23,7 +23,7 @@ public sealed class OperatorTests : IDisposable
         Assert.Equal(ExitCode.Ok, (await node.RunAsync("node", "admission", "approve", "--operator-key", own)).Code);
         var beyond = await node.RunAsync("trust", "allow", "web", "galumph2", "--operator-key", own);
         Assert.Equal(ExitCode.Refused, beyond.Code);
-        Assert.Contains("Operator 'alice' has the role 'operate', and this takes 'trust'", beyond.Error, StringComparison.Ordinal);
+        Assert.Contains("Operator 'alice' has the role 'operate', but this command needs 'trust'", beyond.Error, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Refused, (await node.RunAsync("operator", "add", "mallory", "--role", "trust", "--key", shown, "--operator-key", own)).Code);
 
         // A new role for the same key; what it may not order any more still stands, by the root key's word.

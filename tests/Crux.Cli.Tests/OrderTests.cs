@@ -27,7 +27,7 @@ public sealed class OrderTests
         {
             var run = await node.RunAsync([.. command, "--operator-key", key]);
             Assert.Equal(ExitCode.Refused, run.Code);
-            Assert.Contains("give the command on a member", run.Error, StringComparison.Ordinal);
+            Assert.Contains("run the command on a member", run.Error, StringComparison.Ordinal);
             Assert.Contains(why, run.Error, StringComparison.Ordinal);
         }
         Assert.Empty(node.Desk.Orders);
@@ -40,7 +40,7 @@ public sealed class OrderTests
         var run = await node.RunAsync("node", "approve", StaticNode.Id(1).ToString(), "--operator-key", node.WriteKey());
         Assert.Single(node.Desk.Orders);
         Assert.Equal(ExitCode.No, run.Code);
-        Assert.Contains("if any is left, give the command there too", run.Out, StringComparison.Ordinal);
+        Assert.Contains("if any member is left, run the command there too", run.Out, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -78,7 +78,7 @@ public sealed class OrderTests
         node.Desk.Standing = StaticDesk.Unled(here: 1, gone: 2) with { Sealing = StaticDesk.Crowded.Sealing };
         var run = await node.RunAsync("trust", "allow", "batch", "galumph2", "--operator-key", key);
         Assert.DoesNotContain("every member has it", run.Out, StringComparison.Ordinal);
-        Assert.Contains("those stay, and this change is lost", run.Out, StringComparison.Ordinal);
+        Assert.Contains("that change wins and this one is lost", run.Out, StringComparison.Ordinal);
         Assert.Equal(node.Desk.Orders[0].Sequence + 1, node.Desk.Orders[1].Sequence);
         Assert.Equal(2, (await node.RunAsync("trust", "rules", "--json")).Json.GetProperty("rules").GetArrayLength());
     }
@@ -133,7 +133,7 @@ public sealed class OrderTests
 
     /// <summary>New keys were promised where only the command that had just ended would have ordered them.</summary>
     [Theory]
-    [InlineData(0, "The new keys come all the same")]
+    [InlineData(0, "The rotation continues")]
     [InlineData(4, "Generation 4 was made before this order")]
     public async Task Ctrl_C_while_keys_are_on_their_way_says_whether_new_ones_come_all_the_same(uint next, string lesson)
     {
@@ -165,6 +165,6 @@ public sealed class OrderTests
         await using var node = await StaticNode.StartAsync(it => it.Desk.OnOrder = () => it.Keys.OnRead = stop.Cancel);
         var run = await Transcript.OfAsync(["--socket", node.Socket, "node", "admission", "approve", "--expect", "3", "--operator-key", node.WriteKey()], new Dictionary<string, string>(), stop: stop.Token);
         Assert.Equal((ExitCode.Interrupted, OrderKind.Admission), (run.Code, Assert.Single(node.Desk.Orders).Kind));
-        Assert.Contains("the members may not be named", run.Error, StringComparison.Ordinal);
+        Assert.Contains("the members may no longer be named", run.Error, StringComparison.Ordinal);
     }
 }

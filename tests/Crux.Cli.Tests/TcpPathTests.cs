@@ -30,7 +30,7 @@ public sealed class TcpPathTests
         node.Time.Advance(TimeSpan.FromMinutes(1));
         var told = (await node.RunAsync(command.Split(' '))).Out;
         Assert.Contains("(no-steward)", told, StringComparison.Ordinal);
-        Assert.Equal(isSaid, told.Contains("stand in line", StringComparison.Ordinal));
+        Assert.Equal(isSaid, told.Contains("be waiting to connect", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -58,7 +58,7 @@ public sealed class TcpPathTests
             State(it, ProbeOutcome.Silence, StewardState.Absent);
             it.View.Start(view => view with { Leader = view.Self });
         });
-        Assert.Contains("This node leads, and does not reach its own steward. (no-steward)", (await node.RunAsync("doctor")).Out, StringComparison.Ordinal);
+        Assert.Contains("This node leads, but can't reach its own steward. (no-steward)", (await node.RunAsync("doctor")).Out, StringComparison.Ordinal);
     }
 
     [Fact]

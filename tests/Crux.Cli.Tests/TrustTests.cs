@@ -79,8 +79,8 @@ public sealed class TrustTests
         }
 
         Assert.Equal(ExitCode.Ok, made.Code);
-        Assert.Contains("no member that answers has them", made.Out, StringComparison.Ordinal);
-        Assert.DoesNotContain("no member that answers has them", (await node.RunAsync("trust", "deny", "web", "galumph2", "Table", "--operator-key", node.KeyPath)).Out, StringComparison.Ordinal);
+        Assert.Contains("no reachable member has them", made.Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("no reachable member has them", (await node.RunAsync("trust", "deny", "web", "galumph2", "Table", "--operator-key", node.KeyPath)).Out, StringComparison.Ordinal);
     }
 
     /// <summary>Each of these was answered with yes, and no more.</summary>
@@ -148,7 +148,7 @@ public sealed class TrustTests
         node.Registry.Entries.RemoveAll(entry => entry.NetId.StartsWith("node1:", StringComparison.Ordinal));
         var asked = (await node.RunAsync("trust", verb)).Out;
         Assert.Contains("this node's services have had no call since it started, or rules allowed them all.", asked, StringComparison.Ordinal);
-        Assert.Contains($"! No service runs on this node, and calls are noted where the called one runs: galumph2_10, for one, at node2:41002. Ask there: 'crux trust {verb}' on that machine, or with --host 10.0.0.2.", asked, StringComparison.Ordinal);
+        Assert.Contains($"! No service runs on this node, and calls are recorded on the node of the called service: for example galumph2_10 at node2:41002. Ask there: 'crux trust {verb}' on that machine, or with --host 10.0.0.2.", asked, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -167,7 +167,7 @@ public sealed class TrustTests
         Assert.Contains("! Nothing called 'galumf2' is registered now.", (await node.RunAsync("trust", "mode", "strict", "galumf2", "--operator-key", key)).Out, StringComparison.Ordinal);
         Assert.DoesNotContain("Nothing called", (await node.RunAsync("trust", "mode", "unset", "galumf2", "--operator-key", key)).Out, StringComparison.Ordinal);
         Assert.DoesNotContain("Nothing called", (await node.RunAsync("trust", "mode", "warn", "--operator-key", key)).Out, StringComparison.Ordinal);
-        Assert.Contains("! Nothing called 'galumf2' is registered now: this is how it would be.", (await node.RunAsync("trust", "why", "web", "galumf2")).Out, StringComparison.Ordinal);
+        Assert.Contains("! Nothing called 'galumf2' is registered now: this answer would apply if it were.", (await node.RunAsync("trust", "why", "web", "galumf2")).Out, StringComparison.Ordinal);
     }
 
     [Fact]

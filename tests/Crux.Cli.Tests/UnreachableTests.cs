@@ -105,7 +105,7 @@ public sealed class UnreachableTests
         await node.ListenAsync();
         var run = await node.RunAsync("status");
         Assert.Equal(ExitCode.Refused, run.Code);
-        Assert.Contains("of another version", run.Error, StringComparison.Ordinal);
+        Assert.Contains("its version differs", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -44,7 +44,7 @@ public sealed class DoctorSignTests
         Assert.Contains((await copy.InsistAsync(it => it.StatusAsync(), stopping)).Warnings, warning => warning.Contains("crux node new-identity", StringComparison.Ordinal));
         Assert.Contains((await first.InsistAsync(it => it.StatusAsync(), stopping)).Warnings, warning => warning.Contains(copy.Host.Address.ToString(), StringComparison.Ordinal));
         var order = copy.Crux("flock", "seal", "--expect", "1", "--operator-key", flock.Lab.Directory.In("lab.operator"));
-        Assert.True(await order.WaitForExitAsync(LabFlock.Patience, stopping) == 5 && order.Story.Contains("give the command on a member", StringComparison.Ordinal), order.Story);
+        Assert.True(await order.WaitForExitAsync(LabFlock.Patience, stopping) == 5 && order.Story.Contains("run the command on a member", StringComparison.Ordinal), order.Story);
 
         // And does what the doctor says.
         copy.Process.Signal(LabSignal.Kill);
@@ -107,13 +107,13 @@ public sealed class DoctorSignTests
         foreach (var node in flock.Nodes.Where(node => node != sick))
             await RulesAsync(node, $"nft add table inet f && nft add chain inet f i '{{ type filter hook input priority 0; }}' && nft add rule inet f i ip saddr {sick.Host.Address} udp dport 23123 numgen inc mod 2 0 drop", stopping);
 
-        await TellsAsync(sick, ["doctor"], @"each of the 3 members that it asked\. Of 1\d\d probes to \S+, [4-7]\d were lost on the way there; of its \d+ answers, 0 on the way here", stopping);
-        await TellsAsync(asker, ["doctor", sick.Name], @", 0 were lost on the way there; of its 1\d\d answers, [4-7]\d on the way here", stopping);
+        await TellsAsync(sick, ["doctor"], @"each of the 3 members that it probed\. Of 1\d\d probes to \S+, [4-7]\d were lost on the way there; of its \d+ answers, 0 were lost on the way back", stopping);
+        await TellsAsync(asker, ["doctor", sick.Name], @", 0 were lost on the way there; of its 1\d\d answers, [4-7]\d were lost on the way back", stopping);
 
         sleeper.Process.Signal(LabSignal.Stop);
         await flock.WhenWholeAsync([.. flock.Nodes.Where(node => node != sleeper)], LabFlock.Patience, stopping);
         sleeper.Process.Signal(LabSignal.Continue);
-        await TellsAsync(sleeper, ["status"], "This node stood still", stopping);
+        await TellsAsync(sleeper, ["status"], "This node stalled", stopping);
     }
 
     private static Task<TimeSpan> TellsAsync(FulcrumHost node, string[] command, string pattern, CancellationToken stopping) => Eventually.HoldsAsync(LabFlock.Patience, async () =>

@@ -41,7 +41,7 @@ public sealed class DoctorTests
         // Who is behind a firewall of its own says so unasked.
         var walled = flock.Nodes[5];
         await Eventually.HoldsAsync(LabFlock.Patience, () =>
-            (walled.Process.Out + walled.Process.Error).Contains("own firewall stops datagrams", StringComparison.Ordinal) ? null : walled.Process.Story, stopping);
+            (walled.Process.Out + walled.Process.Error).Contains("own firewall blocks this node's datagrams", StringComparison.Ordinal) ? null : walled.Process.Story, stopping);
         Assert.Contains((await walled.InsistAsync(it => it.StatusAsync(), stopping)).Warnings, warning => warning.Contains("own firewall", StringComparison.Ordinal));
         Assert.Equal(["alone", "own-firewall"], (await walled.InsistAsync(it => it.ExamineAsync(""), stopping)).Findings.Take(2).Select(finding => finding.Code));
         otherSecret.Dispose();

@@ -52,7 +52,7 @@ internal static class AuditCommand
             });
         run.Warn(reply.Problem);
         if (isDisputed)
-            run.Warn($"The node names the root key {claimed.Root}, and {keyPath} has recorded another, so no order is verified. Compare 'crux operator list' on other members.");
+            run.Warn($"The node names the root key {claimed.Root}, but {keyPath} has recorded another, so no order is verified. Compare 'crux operator list' on other members.");
         return orders.TrueForAll(order => order.Verified) ? ExitCode.Ok : ExitCode.No;
     }
 

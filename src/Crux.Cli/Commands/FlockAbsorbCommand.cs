@@ -43,13 +43,13 @@ internal static class FlockAbsorbCommand
     {
         var sealing = await node.Operator.GetSealingAsync(new GetSealingRequest(), node.Within(cancellationToken));
         if (!sealing.AbsorbedInto.IsEmpty)
-            throw new Failure(ExitCode.Refused, $"This flock is to go into {Words.Hex(sealing.AbsorbedInto)} already, and has not met it. To name another, or none, seal it again first: 'crux flock seal --expect N'.");
+            throw new Failure(ExitCode.Refused, $"This flock is already waiting to be absorbed into {Words.Hex(sealing.AbsorbedInto)}. To cancel that or choose another flock, seal it again first: 'crux flock seal --expect N'.");
         if (sealing.Uuid.IsEmpty)
             throw new Failure(ExitCode.Refused, "This flock is not sealed: it joins any flock of the same bloc and name as soon as they meet, without an order.");
         var services = await node.Operator.ListServicesAsync(new ListServicesRequest(), node.Within(cancellationToken));
         var name = into.ToString();
         if (Words.Hex(sealing.Uuid) == name)
-            throw new Failure(ExitCode.Refused, "A flock can't be absorbed into itself: run this on a node of the flock that is to end, and name the one that survives.");
+            throw new Failure(ExitCode.Refused, "A flock can't be absorbed into itself: run this on a node of the flock that you want to dissolve, and name the one that survives.");
         var isNear = await IsNearAsync(node, sealing, name, cancellationToken);
         var keys = await node.Operator.GetKeysAsync(new GetKeysRequest(), node.Within(cancellationToken));
         if (isMeant)
@@ -77,8 +77,8 @@ internal static class FlockAbsorbCommand
         var met = sealing.Foreigners.Where(foreigner => !foreigner.Uuid.IsEmpty && Words.Hex(foreigner.Uuid) == uuid).ToList();
         if (met is [var other, ..] && !met.Exists(foreigner => (foreigner.Bloc, foreigner.Flock) == (own.Bloc, own.Flock)))
         {
-            throw new Failure(ExitCode.Refused, $"That flock is {other.Bloc}/{other.Flock}, and this one {own.Bloc}/{own.Flock}: only one of the same bloc and name can take it in. "
-                + $"To move a machine there, start its fulcrum with --bloc {other.Bloc} --flock {other.Flock}: it takes nothing of this flock along.");
+            throw new Failure(ExitCode.Refused, $"That flock is {other.Bloc}/{other.Flock}, and this one {own.Bloc}/{own.Flock}: only a flock with the same bloc and name can absorb it. "
+                + $"To move a machine there, start its fulcrum with --bloc {other.Bloc} --flock {other.Flock}: it keeps nothing from this flock.");
         }
         return met.Count > 0;
     }
@@ -89,9 +89,9 @@ internal static class FlockAbsorbCommand
         terminal.Out.WriteLine($"goes into  {answer.Into}{(answer.IsNear ? ", which is near" : ", which has not been seen recently")}");
         terminal.Out.WriteLine($"secret     tag {answer.SecretTag}: they join only if 'crux key show' there says the same");
         terminal.Out.WriteLine($"members    {answer.Members}: each joins anew, and needs approval where that flock asks for it");
-        terminal.Out.WriteLine($"services   {answer.Services}: their entries are dropped and registered anew within their next beats");
+        terminal.Out.WriteLine($"services   {answer.Services}: their entries are dropped and registered again with their next heartbeats");
         terminal.Out.WriteLine($"records    the birth record, the secondary keys, and {answer.Orders} operator's orders: lost");
-        terminal.Out.WriteLine("rules      lost, with the keys that were taken back: until a node has that flock's rules, its services answer everybody who can reach them");
+        terminal.Out.WriteLine("rules      lost, with the key revocations: until a node has that flock's rules, its services answer everybody who can reach them");
         if (answer.NeedsApproval)
             terminal.Out.WriteLine("admission  by approval: lost, unless that flock asks for it too");
         if (answer.ShutOut.Count > 0)

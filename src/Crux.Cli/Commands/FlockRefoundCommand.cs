@@ -37,7 +37,7 @@ internal static class FlockRefoundCommand
     {
         var plan = await node.Operator.PlanRefoundingAsync(new PlanRefoundingRequest(), node.Within(cancellationToken));
         if (RefoundTerms.TryRead(plan.Payload.Span) is not { } terms)
-            throw new Failure(ExitCode.Refused, "The node's plan makes no sense: it is of another version than crux. Compare 'crux --version' with 'fulcrum --version'.");
+            throw new Failure(ExitCode.Refused, "The node's plan can't be read: its version differs from crux's. Compare 'crux --version' with 'fulcrum --version'.");
         var members = (await node.Operator.ListMembersAsync(new ListMembersRequest(), node.Within(cancellationToken))).Members.ToDictionary(member => NodeId.Read(member.NodeId.Span), member => member.Name);
         if (isMeant)
             await OperatorOrders.GiveAsync(node, key, OrderKind.Refound, plan.Payload.Memory, cancellationToken);
@@ -58,7 +58,7 @@ internal static class FlockRefoundCommand
         if (answer.Former.Count == 0)
             terminal.Out.WriteLine("former     not known here: this node was started after they were lost");
         foreach (var voter in answer.Former)
-            terminal.Out.WriteLine($"former     {OneLine.Of(voter.Name)} at {OneLine.Of(voter.Address)}: {voter.Presence}{(voter.Presence is "here" or "revoked" ? "" : "; if it comes back, it is a member and votes no more")}");
+            terminal.Out.WriteLine($"former     {OneLine.Of(voter.Name)} at {OneLine.Of(voter.Address)}: {voter.Presence}{(voter.Presence is "here" or "revoked" ? "" : "; if it comes back, it is a member but not a voter")}");
         terminal.Out.WriteLine($"voters     {OneLine.Of(string.Join(", ", answer.Voters))}");
         terminal.Out.WriteLine($"terms      from {answer.FirstTerm.ToString(CultureInfo.InvariantCulture)} on: a leader elected by the former voters is rejected");
     }

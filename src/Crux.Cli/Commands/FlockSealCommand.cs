@@ -73,7 +73,7 @@ internal static class FlockSealCommand
         run.Answer(() => FlockJson.Of(sealing), screen => FlockShowCommand.Write(sealing, screen));
         if (!sealing.Uuid.IsEmpty)
             return ExitCode.Ok;
-        run.Warn($"The order is given and stands for ten minutes, unless the leader is restarted: {(sealing.WaitsFor.Length > 0 ? sealing.WaitsFor : "the leader has not written the birth record yet")}. Follow it with 'crux flock show'.");
+        run.Warn($"The order stays valid for ten minutes, unless the leader is restarted: {(sealing.WaitsFor.Length > 0 ? sealing.WaitsFor : "the leader has not written the birth record yet")}. Follow it with 'crux flock show'.");
         return ExitCode.No;
     }
 }

@@ -43,7 +43,7 @@ internal static class FlockShowCommand
         if (sealing.WaitsFor.Length > 0)
             Line("waits", sealing.WaitsFor, Tone.Warn);
         if (!sealing.AbsorbedInto.IsEmpty)
-            Line("goes into", $"{Words.Hex(sealing.AbsorbedInto)}, once they meet; 'crux flock seal' takes that back", Tone.Warn);
+            Line("goes into", $"{Words.Hex(sealing.AbsorbedInto)}, once they meet; 'crux flock seal' cancels that", Tone.Warn);
         Line("orders", $"{sealing.Orders} remembered");
         foreach (var foreigner in sealing.Foreigners)
             Line("foreign", $"{foreigner.Bloc}/{foreigner.Flock} at {foreigner.Address}{(foreigner.Uuid.IsEmpty ? ", not sealed" : $", sealed as {Words.Hex(foreigner.Uuid)}")}", Tone.Bad);

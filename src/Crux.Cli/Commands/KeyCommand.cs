@@ -68,13 +68,13 @@ internal static class KeyCommand
         // An order takes the place of the one before: of two members that are stuck, each would be waited for again in turn.
         if (ids.Count > 0 && before.Excluded.Select(id => NodeId.Read(id.Span)).Except(ids).ToList() is { Count: > 0 } earlier)
         {
-            run.Warn($"Excluded before, and still: {string.Join(", ", earlier.Select(id => id.Brief))}. The command without --exclude waits for all.");
+            run.Warn($"Still excluded by an earlier order: {string.Join(", ", earlier.Select(id => id.Brief))}. The command without --exclude waits for all.");
             ids = [.. ids, .. earlier];
         }
         // A generation that is on its way answers the order, however old it is: who stole a member's keys in the meantime has it too.
         var tooOld = before.Next > 0 ? $"Generation {before.Next} was made before this order. For newer keys, give the command again." : null;
         if (tooOld is not null && !run.IsJson)
-            run.Terminal.Out.WriteLine($"Generation {before.Next} is on its way already. Newer keys are ordered when it is in use, if this command still runs then.");
+            run.Terminal.Out.WriteLine($"Generation {before.Next} is already being distributed. Keep this command running: it orders newer keys once that generation is in use.");
         var keys = await OrderAndFollowAsync(run, node, keyPath, ids, before.Generation, tooOld, cancellationToken);
         if (tooOld is not null && keys.Generation == before.Next)
             keys = await OrderAndFollowAsync(run, node, keyPath, ids, before.Next, null, cancellationToken);
@@ -96,7 +96,7 @@ internal static class KeyCommand
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
-            throw new Failure(ExitCode.Interrupted, $"Order {order.Sequence} was accepted. {tooOld ?? "The new keys come all the same: follow them with 'crux key show'."}");
+            throw new Failure(ExitCode.Interrupted, $"Order {order.Sequence} was accepted. {tooOld ?? "The rotation continues: follow it with 'crux key show'."}");
         }
         catch (RpcException) when (tooOld is not null)
         {

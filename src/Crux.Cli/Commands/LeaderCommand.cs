@@ -55,7 +55,7 @@ internal static class LeaderCommand
         else if (status.Steward == StewardState.Absent)
             run.Warn("This node has no connection to the leader's steward, so look-ups come from its cache. See 'crux doctor' if that lasts.");
         else if (status.Steward == StewardState.Rebuilding)
-            run.Warn("A new steward is hearing from the nodes; it is done in seconds. See 'crux watch'.");
+            run.Warn("A new steward is rebuilding the registry, which takes seconds. See 'crux watch'.");
         return leads ? ExitCode.Ok : ExitCode.No;
     }
 }

@@ -119,7 +119,7 @@ internal static class LogCommand
         {
             if (reply.Overrides.Count == 0)
             {
-                terminal.Out.WriteLine("No log level is overridden: the node's configuration holds.");
+                terminal.Out.WriteLine("No log level is overridden: the node's configuration applies.");
                 return;
             }
             var table = new TextTable("CATEGORY", "LEVEL", "FOR ANOTHER");

@@ -73,7 +73,7 @@ internal static class NodeAdmissionCommand
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
-            throw new Failure(ExitCode.Interrupted, $"Order {admission} is taken, and the members may not be named, even if they were before: give the command again.");
+            throw new Failure(ExitCode.Interrupted, $"Order {admission} was accepted, but the members may no longer be named: run the command again.");
         }
         if (!run.IsJson)
             run.Terminal.Out.WriteLine($"The {expected} members are named.");
@@ -85,7 +85,7 @@ internal static class NodeAdmissionCommand
         var reply = await node.Operator.ListMembersAsync(new ListMembersRequest(), node.Within(cancellationToken));
         var seen = reply.Members.Count + (int)reply.Unnamed;
         if (seen != expected)
-            throw new Failure(ExitCode.Refused, $"{seen} members are in view, not {expected}, so none is named. Look in 'crux members' for who is missing, or for one that you don't know, and give the command again.");
+            throw new Failure(ExitCode.Refused, $"{seen} members are in view, not {expected}, so none is named. Check 'crux members' for missing or unknown nodes, and run the command again.");
         if (reply.Unnamed > 0)
             throw new Failure(ExitCode.Refused, $"This node is still fetching the names of {reply.Unnamed} members, so none is named. Run the command again in a minute.");
         return [.. reply.Members.Select(member => NodeId.Read(member.NodeId.Span))];

@@ -87,7 +87,7 @@ internal static class NodeCommand
         {
             if (keys.ShutOut.FirstOrDefault(it => it.Revoked && NodeId.Read(it.NodeId.Span) == id) is { } revoked)
             {
-                throw new Failure(ExitCode.Refused, $"Nothing was done: '{word}' is the key that order {revoked.Order} revoked. A machine that was set up anew has another, "
+                throw new Failure(ExitCode.Refused, $"Nothing was done: '{word}' is the key that order {revoked.Order} revoked. A reinstalled machine has a new key, "
                     + $"which 'crux status' shows there. To trust the revoked one again, give its id: {id}.");
             }
         }

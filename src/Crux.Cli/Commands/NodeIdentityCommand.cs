@@ -50,7 +50,7 @@ internal static class NodeIdentityCommand
         {
             throw new Failure(ExitCode.Refused, $"You may not change {state}. Run it with sudo.");
         }
-        run.Answer(() => new NewIdentityJson(aside), terminal => terminal.Out.WriteLine($"The key is now {aside}. At its next start fulcrum takes a new identity; where admission asks for it, approve that."));
+        run.Answer(() => new NewIdentityJson(aside), terminal => terminal.Out.WriteLine($"The key is now {aside}. At its next start fulcrum takes a new identity; approve it if admission needs approval."));
         run.Warn($"On a cloned disk, the original machine still uses that key: 'shred -u {aside}' once this machine is back in its flock.");
         return ExitCode.Ok;
     }

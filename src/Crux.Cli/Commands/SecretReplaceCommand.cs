@@ -53,7 +53,7 @@ internal static class SecretReplaceCommand
         if (!isDone && HasPassedOver(keys))
         {
             file.IsTold();
-            throw new Failure(ExitCode.No, $"The secret in {path} is not the flock's: the order reached the leader too late, as from a node that was cut off, or another one replaced it. "
+            throw new Failure(ExitCode.No, $"The secret in {path} is not the flock's: the order reached the leader too late (for example from a partitioned node), or another order replaced it. "
                 + "The old file may still let machines in. Run it again, with another --out.");
         }
         run.Answer(
@@ -62,7 +62,7 @@ internal static class SecretReplaceCommand
             {
                 terminal.Out.WriteLine($"{new Cell(path, Tone.Strong).For(terminal)}");
                 Paragraph.Write(terminal.Out, terminal, new Cell(" "), $"for new machines (fingerprint {flock.Fingerprint}). "
-                    + (isDone ? "The old file lets nobody in any more." : $"The old file is closed once 'crux key show' says secret tag {tag}; if new keys come without it, run this again."));
+                    + (isDone ? "The old file lets nobody in any more." : $"The old file stops working once 'crux key show' says secret tag {tag}; if new keys come without it, run this again."));
             });
         file.IsTold();
         return Rotation.Tell(run, keys, isDone);

@@ -59,7 +59,7 @@ internal static class TrustCommand
         if (sheet.Reply.Missing)
             run.Warn(sheet.Source is null ? "This node has lost the rules: its services refuse all calls until another member sends them." : "Newer rules exist but have not arrived yet; these apply until then.");
         if (sheet.Reply.NotKept.Length > 0)
-            run.Warn($"The rules hold, and are not on this node's disk: {sheet.Reply.NotKept}");
+            run.Warn($"The rules are in effect, but are not saved on this node's disk: {sheet.Reply.NotKept}");
         return ExitCode.Ok;
     }
 

@@ -72,7 +72,7 @@ internal static class TrustSeenCommands
         if ((method is not null && (!TrustRule.IsMethod(method) || method.EndsWith('*'))) || !caller.IsNamed || !target.IsNamed)
             throw new Failure(ExitCode.Usage, "Name one caller, one service and one method or none: crux trust why web galumph2 galumph.Galumph/Greet.");
         if (sheet is { Reply.Missing: true, Source: null })
-            throw new Failure(ExitCode.Refused, "The flock has rules, and this node has none: ask on another one. See 'crux doctor'.");
+            throw new Failure(ExitCode.Refused, "The flock has rules, but this node has none: run the command on another node. See 'crux doctor'.");
         method = method is null ? null : WhyHints.InFull(sheet.Set, caller, target, method);
         // Without a method: one that no rule can name, so that only rules about all methods speak of it.
         var path = method is null ? "/-/-" : method.Contains('/', StringComparison.Ordinal) ? $"/{method}" : $"/-/{method}";
@@ -91,9 +91,9 @@ internal static class TrustSeenCommands
         foreach (var hint in WhyHints.Of(sheet, caller, target, path))
             run.Warn(hint);
         foreach (var ban in bans)
-            run.Warn($"An operator has revoked {ban}, by revision {ban.Since}: {(ban.IsForGood ? "whatever the rules say, they connect to nobody until 'crux trust restore'" : "those that were signed before connect to nobody, whatever the rules say; newer ones count")}.");
+            run.Warn($"An operator has revoked {ban}, by revision {ban.Since}: {(ban.IsForGood ? "whatever the rules say, they connect to nobody until 'crux trust restore'" : "keys signed before that connect to nobody, whatever the rules say; newer keys are valid")}.");
         foreach (var unknown in await TrustTargets.UnknownAsync(node, sheet.Group, [target], cancellationToken))
-            run.Warn($"Nothing called '{unknown}' is registered now: this is how it would be. See 'crux services' for what there is.");
+            run.Warn($"Nothing called '{unknown}' is registered now: this answer would apply if it were. See 'crux services' for what there is.");
         return isPermitted ? ExitCode.Ok : ExitCode.No;
     }
 
@@ -160,7 +160,7 @@ internal static class TrustSeenCommands
         if (elsewhere.Count > 0 && elsewhere.All(entry => entry.NodeId != self))
         {
             var first = elsewhere.OrderBy(entry => entry.Instance, StringComparer.Ordinal).First();
-            run.Warn($"No service runs on this node, and calls are noted where the called one runs: {first.Instance}, for one, at {first.NetId}. Ask there: 'crux trust {verb}' on that machine, or with --host {Words.HostOf(first.Address)}.");
+            run.Warn($"No service runs on this node, and calls are recorded on the node of the called service: for example {first.Instance} at {first.NetId}. Ask there: 'crux trust {verb}' on that machine, or with --host {Words.HostOf(first.Address)}.");
         }
     }
 

@@ -12,7 +12,7 @@ internal static class WhyHints
         if (method.Contains('/', StringComparison.Ordinal))
             return method;
         var meant = RuleQuestion.AboutSome(set, caller, target).SelectMany(rule => rule.Methods).Where(named => named.EndsWith($"/{method}", StringComparison.Ordinal)).Distinct().ToList();
-        return meant.Count <= 1 ? meant.FirstOrDefault(method) : throw new Failure(ExitCode.Usage, $"The rules tell several methods apart that may be meant. Name one: {string.Join(", ", meant)}.");
+        return meant.Count <= 1 ? meant.FirstOrDefault(method) : throw new Failure(ExitCode.Usage, $"That name matches several methods in the rules. Name one: {string.Join(", ", meant)}.");
     }
 
     /// <summary>What to say beside the answer.</summary>
@@ -22,7 +22,7 @@ internal static class WhyHints
             yield return "Newer rules have not reached this node yet; this answer uses the older ones.";
         if (path.StartsWith("/-/", StringComparison.Ordinal) && path != "/-/-"
             && RuleQuestion.AboutSome(sheet.Set, caller, target).SelectMany(rule => rule.Methods).FirstOrDefault(named => named.EndsWith('*')) is { } whole)
-            yield return $"A rule speaks of {whole}. If the method is one of those, ask for {whole[..^1]}{path[3..]}.";
+            yield return $"A rule covers {whole}. If the method is one of those, ask for {whole[..^1]}{path[3..]}.";
         var own = sheet.Set.Rules.Where(rule => rule.From.Covers(caller.Group, caller.Name, TrustParty.ApiOf(caller.Name))).Select(rule => rule.To).Concat(sheet.Set.Modes.Select(mode => mode.Key));
         foreach (var instance in own.Where(to => to.Group == target.Group && TrustParty.ApiOf(to.Name) == target.Name).Distinct())
             yield return $"{instance} has rules or a mode of its own: ask for it by that name.";

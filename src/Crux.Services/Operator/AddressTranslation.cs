@@ -13,14 +13,14 @@ internal static class AddressTranslation
 
     /// <summary>The same of one machine that was just asked, from whatever port: that may be changed too.</summary>
     public static Finding? Of(NetAddress asked, ProbeResult probe, FlockStanding standing, GroupSnapshot view, Func<NetAddress, bool> wasMember) => probe.NamesAnother
-        ? new("nat", true, $"The node that answers at {asked} belongs to this flock, and has another address itself: NAT changes it on the way.", Remedy)
+        ? new("nat", true, $"The node that answers at {asked} belongs to this flock, but has a different address: NAT changes it on the way.", Remedy)
         : Among(standing.Unread.Where(source => source.From.WithPort(0) == asked.WithPort(0)), standing, view, wasMember);
 
     private static Finding? Among(IEnumerable<UnreadSource> sources, FlockStanding standing, GroupSnapshot view, Func<NetAddress, bool> wasMember) =>
         sources.FirstOrDefault(source => source.Why == RejectReason.NotAuthentic && Doctor.IsRecent(source, standing)
             && !view.Members.Any(member => member.Address == source.From) && !standing.Inhabited.Contains(source.From) && !wasMember(source.From)) is { Count: > 0 } unread
             ? new("nat", true,
-                $"What comes from {unread.From} is marked as this flock's, and was sealed for other addresses: NAT changes them on the way, or it is meant for a fulcrum that ran here before.",
-                $"If this one was just started, ask again in two minutes. {Remedy}")
+                $"Datagrams from {unread.From} are marked as this flock's, but were encrypted for other addresses: NAT changes the addresses on the way, or they are meant for a fulcrum that ran here before.",
+                $"If this fulcrum has just started, check again in two minutes. {Remedy}")
             : null;
 }

@@ -20,8 +20,8 @@ internal static class Exclusion
         else if (standing.Evicted is { } evicted && refusal is null)
         {
             yield return new("evicted", true, evicted,
-                "Wait that long: the more often it was evicted of late, the longer, and a restart begins a long wait anew. "
-                + "If it takes longer than that, or happens again, datagrams are lost on their way to it or from it: look at its cable and switch port, its firewall, and its load.");
+                "Wait that long. The delay grows with each recent eviction, and restarting the node starts a long delay over. "
+                + "If it takes longer than that, or happens again, datagrams to or from it are being lost: check its cable and switch port, its firewall, and its load.");
         }
     }
 
@@ -40,7 +40,7 @@ internal static class Exclusion
     /// <summary>What to say where this node itself is shut out, and has heard the order; null where it isn't.</summary>
     public static Finding? OfShutOut(KeyReport keys, NodeFacts node) => keys.ShutOut.FirstOrDefault(it => it.Id == node.Id) is { } order
         ? new("shut-out", true,
-            $"The operator has {(order.IsRevoked ? "revoked" : "shut out")} this node, by order {order.Sequence.ToString(CultureInfo.InvariantCulture)}: no member takes anything from it any more, and what it shows of them is old.",
+            $"The operator has {(order.IsRevoked ? "revoked" : "shut out")} this node, by order {order.Sequence.ToString(CultureInfo.InvariantCulture)}: members reject all its messages, and its view of them is out of date.",
             LetIn(node))
         : null;
 
@@ -50,5 +50,5 @@ internal static class Exclusion
         : new("approval-pending", true, refused, $"On a member: 'crux node list', then 'crux node approve {node.Id}' with the operator's key.");
 
     private static string LetIn(NodeFacts node) =>
-        $"If that was meant, switch it off. If not, on a member: 'crux node approve {node.Id}'; where the secret was replaced since, this node needs the new flock file too, and a restart.";
+        $"If that was intended, switch it off. If not, on a member: 'crux node approve {node.Id}'. If the secret has been replaced since, this node also needs the new flock file and a restart.";
 }

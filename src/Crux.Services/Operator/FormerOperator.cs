@@ -6,24 +6,24 @@ namespace Crux.Services.Operator;
 /// <summary>What to say where something holds at this node by an order that other members have refused.</summary>
 internal static class FormerOperator
 {
-    private const string TooLate = "came when its operator was already taken back elsewhere";
+    private const string TooLate = "arrived after its operator was removed on another node";
 
     public static IEnumerable<Finding> Of(DisownedOrders disowned)
     {
         if (disowned.Rules is { } rules)
         {
-            yield return Trouble($"The rules here are by order {Number(rules)}, which {TooLate}: other members may have other rules.",
-                "Compare 'crux trust rules' here and there, and see 'crux audit'. Then change the rules on this node, be it only to drop what that order added: what you leave holds everywhere.");
+            yield return Trouble($"The rules here come from order {Number(rules)}, which {TooLate}: other members may have other rules.",
+                "Compare 'crux trust rules' here and there, and see 'crux audit'. Then change the rules on this node, even if only to drop what that order added: the result applies to all members.");
         }
         if (disowned.Admission is { } admission)
         {
-            yield return Trouble($"The way of admission here is by order {Number(admission)}, which {TooLate}: other members may let in other nodes.",
-                "Say it again on this node, with 'crux node admission approve' or 'open': that holds everywhere.");
+            yield return Trouble($"The admission mode here comes from order {Number(admission)}, which {TooLate}: other members may let in other nodes.",
+                "Set it again on this node, with 'crux node admission approve' or 'open': that applies to all members.");
         }
         if (disowned.Nodes is [var first, .. var more])
         {
             yield return Trouble($"Node {first}{(more.IsEmpty ? " is" : $" and {more.Length} more are")} let in or shut out here by an order that {TooLate}: other members may have another view.",
-                $"See 'crux audit'. Then say on this node what is to hold everywhere: 'crux node approve {first}', or 'crux node revoke {first}'.");
+                $"See 'crux audit'. Then decide for all members, on this node: 'crux node approve {first}', or 'crux node revoke {first}'.");
         }
     }
 

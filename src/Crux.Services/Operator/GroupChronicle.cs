@@ -123,7 +123,7 @@ internal sealed class GroupChronicle(IGroupView group, OperatorEvents events, Ti
         // Of thousands a name comes when somebody asks for it, and most come and go without one.
         var isLarge = before.IsPartial && before.Size > MostNamed;
         if (isLarge && (before.Size, before.UnnamedUnreachable) != (now.Size, now.UnnamedUnreachable))
-            events.Publish("member", $"The view has {now.Size} members; of those without a name here {now.UnnamedUnreachable} are unreachable.");
+            events.Publish("member", $"The view has {now.Size} members; {now.UnnamedUnreachable} whose names are unknown here are unreachable.");
         foreach (var member in now.Members.Where(member => !isLarge || before.Find(member.Id) is not null))
         {
             var known = before.Find(member.Id);

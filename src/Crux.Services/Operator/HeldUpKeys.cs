@@ -28,7 +28,7 @@ internal sealed class HeldUpKeys(IKeyDesk keys, TimeProvider time)
         var who = view.Members.FirstOrDefault(member => member.Address == address)?.Name ?? address.ToString();
         var others = last.Needed - last.Holding - 1;
         return new("keys-held-up", true,
-            $"Generation {last.Next} of the keys waits for {who}{(others > 0 ? $" and {others} more" : "")}. Meanwhile a node that was just revoked reads what members say, and a secret that was just replaced lets machines in.",
+            $"Generation {last.Next} of the keys waits for {who}{(others > 0 ? $" and {others} more" : "")}. Meanwhile a node that was just revoked can still read the flock's traffic, and a secret that was just replaced still admits machines.",
             $"Run 'crux doctor' on that machine: its disk may be full. To go on without it: 'crux key rotate --exclude {who} --operator-key FILE'. While the secret is being replaced, an excluded node needs the new flock file and a restart.");
     }
 }

@@ -10,13 +10,13 @@ internal static class LackingRules
         if (rules.IsMissing)
         {
             yield return new("rules-missing", true,
-                rules.IsBlind ? "The flock has rules, and this node has none: services that start here answer nobody." : "There are newer rules than those that hold here.",
-                "It asks other members for them, which takes seconds. If this stays, it reaches none by TCP: 'crux doctor NODE' asks one. If no member has them, the root key may go over them: see 'crux trust'.");
+                rules.IsBlind ? "The flock has rules, but this node has none: services that start here refuse all calls." : "The flock has newer rules than this node.",
+                "It asks other members for them, which takes seconds. If this persists, it can't reach any member by TCP: probe one with 'crux doctor NODE'. If no member has them, the root key can replace them: see 'crux trust'.");
         }
         if (rules.NotKept is { } problem)
         {
-            yield return new("not-written", true, $"The rules hold here, and are not on this node's disk: {problem}",
-                "Make room on that disk ('df'), or mend what is named; it is tried again every few seconds. After a restart this node would have to fetch them.");
+            yield return new("not-written", true, $"The rules are in effect here, but are not saved on this node's disk: {problem}",
+                "Free space on that disk ('df'), or fix the reported error; the node retries every few seconds. After a restart this node would have to fetch them.");
         }
     }
 }

@@ -58,7 +58,7 @@ public sealed class LogLevelOverrides(TimeProvider time) : IDisposable
         if (_speakers.IsEmpty || _speakers.Keys.Any(speaker => Covers(category, speaker)))
             return null;
         var known = _speakers.Keys.Order(StringComparer.Ordinal).Take(MaxNamed);
-        return $"No logger of this node that has spoken so far is called {category} or lies beneath it. Those that have: {string.Join(", ", known)}. Is it spelt right? 'crux log list' shows what is set.";
+        return $"This node has not logged under {category} or its subcategories so far. Known categories: {string.Join(", ", known)}. Check the spelling; 'crux log list' shows what is set.";
     }
 
     /// <summary>Sets the level of a category and everything beneath it, in place of what was set for that very category before.</summary>

@@ -20,10 +20,10 @@ internal static class LossyLines
     public static IEnumerable<string> OfBeats(FlockStanding standing, GroupSnapshot view)
     {
         if (view.Size > 1 && standing.Condition.BeatsLost >= Notable)
-            yield return $"Of the last beats that members sent this node, {(int)Math.Round(100 * standing.Condition.BeatsLost)} % did not arrive.";
+            yield return $"Of the recent heartbeats that members sent this node, {(int)Math.Round(100 * standing.Condition.BeatsLost)} % did not arrive.";
         // Who did not run sent none.
         if (standing.Condition.Doubted >= ManyDoubts && Slowness.Of(standing) is null)
-            yield return $"Members doubted this node {standing.Condition.Doubted} times within a minute: they miss what it sends, or it does not hear them.";
+            yield return $"Members suspected this node {standing.Condition.Doubted} times within a minute: its datagrams don't reach them, or theirs don't reach it.";
     }
 
     /// <summary>What the lines to several members tell of this node's own.</summary>
@@ -33,8 +33,8 @@ internal static class LossyLines
         var lossy = tested.FindAll(IsLossy);
         if (tested.Count > 1 && lossy.Count == tested.Count)
         {
-            yield return new("loss", true, $"Datagrams are lost between this node and each of the {tested.Count} members that it asked. {Describe(Typical(lossy), view)}",
-                $"Unless 'crux doctor' says the same on other members, it is this machine's line. Look at {WhereToLook}.");
+            yield return new("loss", true, $"Datagrams are lost between this node and each of the {tested.Count} members that it probed. {Describe(Typical(lossy), view)}",
+                $"Unless 'crux doctor' says the same on other members, the fault is in this machine's link. Look at {WhereToLook}.");
             yield break;
         }
         foreach (var line in lossy)
@@ -46,7 +46,7 @@ internal static class LossyLines
         if (tested.Count > 0)
             yield return Sound(tested, view);
         if (string.Join(' ', OfBeats(standing, view)) is { Length: > 0 } signs)
-            yield return new("beats-lost", false, signs, "After an outage this passes in a minute or two. If it stays, the loss comes in bursts, or lies with another member: ask again, here and there.");
+            yield return new("beats-lost", false, signs, "After an outage this passes in a minute or two. If it persists, the loss comes in bursts or another member causes it: run 'crux doctor' again, here and on other members.");
         if (standing.Condition.Outage is { } outage)
             yield return Past(outage, standing.ReadAt, view);
     }
@@ -67,13 +67,13 @@ internal static class LossyLines
     private static LineReport Typical(List<LineReport> lines) => lines.MaxBy(line => (line.Arrived is not null, line.Answered))!;
 
     private static Finding Lossy(LineReport line, GroupSnapshot view) => new("loss", true, Describe(line, view),
-        (line.Arrived is null ? "If it has just stopped, it is gone from the view in seconds. Else " : "")
+        (line.Arrived is null ? "If it has just stopped, it leaves the view within seconds. Otherwise " : "")
         + $"'crux doctor' on {Name(line.Member, view)} tells whether it loses datagrams with others too, or can't keep up. Look at {WhereToLook}.");
 
     private static Finding Past(LinkOutage outage, Instant now, GroupSnapshot view) => new("outage", false,
-        $"{(int)Math.Ceiling((now - outage.At).TotalSeconds)} s ago, answers of {Name(outage.From, view)} were lost for a moment while others came. "
-        + $"For {(int)LinkOutage.Memory.TotalMinutes} minutes from then this node asks for longer before it takes a member for gone.",
-        $"Once is harmless. If it comes again and again, look at {WhereToLook}.");
+        $"{(int)Math.Ceiling((now - outage.At).TotalSeconds)} s ago, replies from {Name(outage.From, view)} were lost for a moment while others arrived. "
+        + $"For {(int)LinkOutage.Memory.TotalMinutes} minutes from then this node probes for longer before it considers a member failed.",
+        $"Once is harmless. If it keeps happening, look at {WhereToLook}.");
 
     private static Finding Sound(List<LineReport> lines, GroupSnapshot view) =>
         new("lines", false, $"{lines.Sum(line => line.Answered)} of {lines.Sum(line => line.Probes)} probes to {Names(lines, view)} were answered.", "");
@@ -82,16 +82,16 @@ internal static class LossyLines
     {
         var (why, remedy) = lines[0].Untested switch
         {
-            Untested.MemberRunsLate => (lines.Count == 1 ? "it says that it runs late" : "they say that they run late", "'crux doctor' there tells whether that lasts."),
-            Untested.SelfRunsLate => ("this node runs late", "Ask again when it has more processor time."),
-            _ => ("too many other lines are being tested from here", "Ask again in a few seconds, or there."),
+            Untested.MemberRunsLate => (lines.Count == 1 ? "it reports that it is lagging" : "they report that they are lagging", "'crux doctor' there tells whether that lasts."),
+            Untested.SelfRunsLate => ("this node is lagging", "Try again when it has more CPU time."),
+            _ => ("too many other links are being tested from here", "Try again in a few seconds, or from the other node."),
         };
         return new("not-tested", false, $"Loss to {Names(lines, view)} was not measured: {why}.", remedy);
     }
 
     private static string Describe(LineReport line, GroupSnapshot view) => line.Arrived is { } arrived
-        ? $"Of {line.Probes} probes to {Name(line.Member, view)}, {line.Probes - arrived} were lost on the way there; of its {arrived} answers, {arrived - line.Answered} on the way here."
-        : $"Of {line.Probes} probes to {Name(line.Member, view)}, {line.Answered} came back answered.";
+        ? $"Of {line.Probes} probes to {Name(line.Member, view)}, {line.Probes - arrived} were lost on the way there; of its {arrived} answers, {arrived - line.Answered} were lost on the way back."
+        : $"Of {line.Probes} probes to {Name(line.Member, view)}, {line.Answered} were answered.";
 
     private static string Names(List<LineReport> lines, GroupSnapshot view) => string.Join(", ", lines.Select(line => Name(line.Member, view)).Order(StringComparer.Ordinal));
 

@@ -85,9 +85,9 @@ internal sealed partial class OperatorService
     private async Task<NetAddress> FindAddressAsync(string about, GroupSnapshot view, ServerCallContext context)
     {
         if (await FindByNameAsync(about, view, context) is not { } address && !NetAddress.TryParse(about, out address))
-            throw Invalid($"'{about}' is no address, nor a name that this node {(view.IsPartial ? "has fetched" : "remembers")}: write 10.0.0.2 or 10.0.0.2:{node.Address.Port}.");
+            throw Invalid($"'{about}' is neither an address nor a name that this node {(view.IsPartial ? "has fetched" : "remembers")}: write 10.0.0.2 or 10.0.0.2:{node.Address.Port}.");
         if (address.IsV4 != node.Address.IsV4)
-            throw Invalid($"'{about}' is an {address.FamilyName} address, and this node speaks {node.Address.FamilyName}: a flock speaks one of the two. Give fulcrum there an --address like this node's {node.Address.ToIPAddress()}.");
+            throw Invalid($"'{about}' is an {address.FamilyName} address, but this node uses {node.Address.FamilyName}: a flock can't mix the two. Give fulcrum there an --address like this node's {node.Address.ToIPAddress()}.");
         return address.Port == 0 ? address.WithPort(node.Address.Port) : address;
     }
 

@@ -139,7 +139,7 @@ internal sealed partial class OperatorService(
         if (await AtDesk(orders.SetAttributesAsync([.. changes], context.CancellationToken)) is { } problem)
             throw Invalid(problem);
         if (await AtDesk(orders.FindUnwrittenAsync(context.CancellationToken)) is { } unwritten)
-            throw RpcFault.WrongPlace($"It holds now, and others are told, but a restart would undo it: {unwritten} This node goes on trying; give the command again to see whether it is kept.");
+            throw RpcFault.WrongPlace($"The change is in effect and is being sent to the other members, but a restart would undo it: {unwritten} This node keeps retrying; run the command again to see whether it was saved.");
         return new SetAttributesReply { Attributes = { (await AtDesk(orders.LookAsync(context.CancellationToken))).Attributes.ToDictionary() } };
     }
 
@@ -281,7 +281,7 @@ internal sealed partial class OperatorService(
         if (request.Secret.Length != SecretBytes)
             throw Invalid($"A flock's secret has {SecretBytes} bytes; this one has {request.Secret.Length}.");
         var offer = await AtDesk(keys.OfferSecretAsync(request.Secret.Memory, context.CancellationToken))
-            ?? throw RpcFault.WrongPlace("This node has no keys of the flock's own yet: they come with the first fenced leader, to members. See 'crux key show'.");
+            ?? throw RpcFault.WrongPlace("This node has no flock keys yet: the first elected leader creates them and sends them to the members. See 'crux key show'.");
         return new OfferSecretReply { Payload = ByteString.CopyFrom(offer.Payload.Span), SecretTag = offer.Tag };
     }
 

@@ -31,12 +31,12 @@ internal static class OperatorWarnings
         {
             yield return lastToLeave is null
                 ? "This node is alone in its flock: other nodes need the same flock file, name and bloc, and an address in its range. See 'fulcrum check'."
-                : $"This node is alone in its flock, and was not before: the others have stopped, or it is cut off from them. See 'crux doctor {lastToLeave.Name}'.";
+                : $"This node has lost all its peers: they have stopped, or it is cut off from them. See 'crux doctor {lastToLeave.Name}'.";
         }
         if (status.Steward == StewardState.Absent)
-            yield return "Steward is away: look-ups are answered from this node's cache. See 'crux leader'.";
+            yield return "The steward is unreachable: look-ups are answered from this node's cache. See 'crux leader'.";
         if (status.Steward == StewardState.Rebuilding)
-            yield return "Steward is being rebuilt: what it lists is true, and not yet everything. See 'crux services'.";
+            yield return "The steward is rebuilding the registry: its entries are correct, but some may be missing. See 'crux services'.";
     }
 
     /// <summary>What is wrong with the node itself, be it a member or not.</summary>
@@ -47,7 +47,7 @@ internal static class OperatorWarnings
         if (Slowness.OfQueue(ofLate) is { } full)
             yield return $"{full.What} See 'crux doctor'.";
         if (logOverrides > 0)
-            yield return $"{Count(logOverrides, "log level is", "log levels are")} overridden for a while. See 'crux log list'.";
+            yield return $"{Count(logOverrides, "log level is", "log levels are")} temporarily overridden. See 'crux log list'.";
     }
 
     private static string Count(int count, string one, string many) => $"{count} {(count == 1 ? one : many)}";

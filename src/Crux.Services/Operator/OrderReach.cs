@@ -25,20 +25,20 @@ internal sealed class OrderReach(NodeFacts node, IOrderDesk orders, IKeyDesk key
         {
             // An operator who has revoked every node has no other to undo it on.
             return kind == OrderKind.Approve
-                ? "This node was shut out, and the members take no order from it: if any is left, give the command there too."
+                ? "This node was shut out, so members accept no order from it: if any member is left, run the command there too."
                 : throw Refusal($"{shutOut.What} {shutOut.Remedy}");
         }
         if (standing.Evicted is not null)
-            return $"The flock does not have this order yet: it has evicted this node, and hears of it when that is back. To have it hold at once, give the command on a member too.{Yields(kind)}";
+            return $"The flock does not have this order yet: it has evicted this node, and gets the order when this node rejoins. To apply it now, run the command on a member too.{Yields(kind)}";
         if (isForLostMajority || !standing.LacksMajority)
             return "";
-        return "Only a part of the flock may have this order: this node sees no majority of the voters. Where the others still run, it does not hold until the network is mended; "
-            + $"give the command on one of them too.{Yields(kind)} See 'crux doctor'.";
+        return "Only a part of the flock may have this order: this node sees no majority of the voters. If the other nodes are running, it does not apply to them until the network is repaired; "
+            + $"run the command on one of them too.{Yields(kind)} See 'crux doctor'.";
     }
 
     private static string Yields(OrderKind kind) => kind is OrderKind.Rules or OrderKind.Operators
-        ? $" If the {(kind == OrderKind.Rules ? "rules" : "operators")} are changed there while this node is cut off, those stay, and this change is lost."
+        ? $" If the {(kind == OrderKind.Rules ? "rules" : "operators")} are changed there while this node is cut off, that change wins and this one is lost."
         : "";
 
-    private static RpcException Refusal(string why) => RpcFault.WrongPlace($"The order is not taken, since the flock would not hear of it: give the command on a member. {why}");
+    private static RpcException Refusal(string why) => RpcFault.WrongPlace($"The order was refused because it would not reach the flock: run the command on a member. {why}");
 }

@@ -26,7 +26,7 @@ internal sealed class RegistryChronicle(HeartbeaterDriver? heartbeater, ReeveDri
             }
             catch (FellBehindException)
             {
-                events.Publish("alarm", "Verdicts came faster than they could be told; some are missing here. See 'crux services'.");
+                events.Publish("alarm", "Health changes arrived faster than they could be reported; some are missing here. See 'crux services'.");
             }
             catch (Exception ended) when (ended is ChannelClosedException or OperationCanceledException)
             {

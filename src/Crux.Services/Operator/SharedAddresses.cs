@@ -36,7 +36,7 @@ internal sealed class SharedAddresses(TimeProvider time)
 
     private Finding Describe(Departure last) => new("shared-address", true,
         $"{last.Who.Name} and {last.Other!.Name} take turns at {last.Who.Address}, the last time {time.GetElapsedTime(last.At).TotalSeconds:F0} s ago: two machines have that address.",
-        "Give one of them another. Until then neither is a member for long, and while one of them leads, the registry comes and goes.");
+        "Give one of them another address. Until then neither stays a member for long, and the registry is unreliable while one of them leads.");
 
     /// <param name="Who">Left the address last.</param>
     /// <param name="Other">Left it shortly before, where that was another node.</param>

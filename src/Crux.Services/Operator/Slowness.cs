@@ -24,27 +24,27 @@ internal static class Slowness
         var (lags, stalls) = (standing.Condition.Lags, standing.Condition.Stalls);
         if (stalls.Count >= ManyStalls || stalls.Any(stall => stall.Length > LongStall))
         {
-            return new("stalls", true, Describe(stalls, standing.ReadAt) + (lags ? " For that it takes longer to find out who is gone." : ""),
-                $"Members may evict who stands still for two seconds. Look for swapping and for time that the hypervisor takes ('vmstat 1': si, so, st), {Load}, "
-                + "or what pauses the whole machine: a snapshot, a migration. This is told for two minutes.");
+            return new("stalls", true, Describe(stalls, standing.ReadAt) + (lags ? " As a result it takes longer to detect failed members." : ""),
+                $"Members may evict a node that stalls for two seconds. Look for swapping and CPU steal time ('vmstat 1': si, so, st), {Load}, "
+                + "or a pause of the whole machine, such as a snapshot or a migration. This warning stays for two minutes.");
         }
         return lags
-            ? new("lags", true, "This node can't keep up with its flock, and takes longer to find out who is gone.",
-                $"Look for what takes its processor time: {Load}, the hypervisor ('vmstat 1': st), or a flood ('crux status' counts what it receives). It is back at its full pace within half a minute of that.")
+            ? new("lags", true, "This node can't keep up with its flock, and takes longer to detect failed members.",
+                $"Look for what uses its CPU time: {Load}, the hypervisor ('vmstat 1': st), or a flood ('crux status' counts what it receives). The node recovers within half a minute once the load is gone.")
             : null;
     }
 
     /// <summary>Null where hardly a datagram was dropped of late.</summary>
     public static Finding? OfQueue(Traffic ofLate) => ofLate.DatagramsDropped * DroppedShare > ofLate.DatagramsReceived
-        ? new("queue-full", true, $"{ofLate.DatagramsDropped} datagrams found the queue full within two minutes: more came than this node could read.",
-            $"Look for a flood ('crux status' names who sends what can't be read), or for what takes its processor time: {Load}.")
+        ? new("queue-full", true, $"{ofLate.DatagramsDropped} datagrams were dropped within two minutes because the queue was full: more arrived than this node could read.",
+            $"Look for a flood ('crux status' lists the senders of unreadable datagrams), or for what uses its CPU time: {Load}.")
         : null;
 
     private static string Describe(IReadOnlyList<Stall> stalls, Instant now)
     {
         var (longest, ago) = (stalls.Max(stall => stall.Length).TotalSeconds, Math.Ceiling((now - stalls[^1].EndedAt).TotalSeconds));
         return stalls.Count == 1
-            ? string.Create(CultureInfo.InvariantCulture, $"This node stood still for {longest:0.0} s, until {ago:0} s ago.")
-            : string.Create(CultureInfo.InvariantCulture, $"This node stood still {stalls.Count} times within two minutes, for up to {longest:0.0} s, the last time {ago:0} s ago.");
+            ? string.Create(CultureInfo.InvariantCulture, $"This node stalled for {longest:0.0} s, until {ago:0} s ago.")
+            : string.Create(CultureInfo.InvariantCulture, $"This node stalled {stalls.Count} times within two minutes, for up to {longest:0.0} s, the last time {ago:0} s ago.");
     }
 }

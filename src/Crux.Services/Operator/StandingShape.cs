@@ -70,11 +70,11 @@ internal static class StandingShape
         foreach (var disowned in FormerOperator.Of(standing.Disowned))
             yield return $"{disowned.What} See 'crux doctor'.";
         foreach (var foreigner in standing.ForeignersIn(view))
-            yield return $"Another flock of the same secret is near, at {foreigner.At}: {foreigner.Bloc}/{foreigner.Flock}{(foreigner.Uuid == 0 ? "" : $", sealed as {foreigner.Uuid}")}. See 'crux doctor'.";
+            yield return $"Another flock with the same secret was seen at {foreigner.At}: {foreigner.Bloc}/{foreigner.Flock}{(foreigner.Uuid == 0 ? "" : $", sealed as {foreigner.Uuid}")}. See 'crux doctor'.";
         if (standing.Sealing.WaitsFor.Length > 0)
-            yield return $"An order to seal this flock waits: {standing.Sealing.WaitsFor}. See 'crux flock show'.";
+            yield return $"An order to seal this flock is pending: {standing.Sealing.WaitsFor}. See 'crux flock show'.";
         if (standing.Sealing.AbsorbedInto != 0)
-            yield return $"This flock of {view.Size} is to go into {standing.Sealing.AbsorbedInto}, and has not met it. See 'crux flock show'.";
+            yield return $"This flock of {view.Size} is waiting to be absorbed into {standing.Sealing.AbsorbedInto}, but has not reached it. See 'crux flock show'.";
     }
 
     public static IEnumerable<VoterInfo> Voters(FlockStanding standing) => standing.Election is not { } election ? [] : election.Voters.Select(voter => new VoterInfo

@@ -7,8 +7,8 @@ namespace Crux.Services.Operator;
 internal static class StrayDatagrams
 {
     /// <summary>What to do where the sender may be no node at all.</summary>
-    public const string FindSender = "Look there for what sends to this port ('ss -uapn'): a scanner, a health check, a program that had the port before. "
-        + "Nothing of it is used, and the address may be forged; a firewall here keeps it out.";
+    public const string FindSender = "Find the sender on that machine ('ss -uapn'): it may be a scanner, a health check, or a program that used the port before. "
+        + "This node ignores those datagrams, and their source address may be forged; a firewall here can block them.";
 
     /// <summary>They are worth a word from one in this many on: a scanner that passes by is not, a wrong secret is.</summary>
     private const ulong RejectedShare = 20;
@@ -26,7 +26,7 @@ internal static class StrayDatagrams
             return null;
         var count = $"{ofLate.DatagramsRejected} of the last {ofLate.DatagramsReceived} datagrams could not be read";
         if (recent.Any(source => source.Why is nameof(RejectReason.ForeignFlock)))
-            return $"{count}: another secret, name or bloc is near. See 'fulcrum check'.";
+            return $"{count}: a nearby node uses another secret, name or bloc. See 'fulcrum check'.";
         // All other reasons mean a node of this flock, and why that is no member shows only by asking it.
         var command = last.Why is nameof(RejectReason.Length) or nameof(RejectReason.Version) ? "crux doctor" : $"crux doctor {last.Address}";
         return $"{count}, the last one from {last.Address}: {UnreadReasons.Explain(last.Why)}. See '{command}'.";
@@ -41,7 +41,7 @@ internal static class StrayDatagrams
 
     /// <summary>Of one whose last datagram was too short or too long.</summary>
     public static Finding Garbage(UnreadSource source) =>
-        new("garbage", true, $"{source.From} sends what no node would: {source.Count} of its datagrams could not be read, and the last was too short or too long.", FindSender);
+        new("garbage", true, $"{source.From} sends data that is not Crux traffic: {source.Count} of its datagrams could not be read, and the last was too short or too long.", FindSender);
 
     private static bool AreMany(Traffic traffic) => traffic.DatagramsRejected * RejectedShare > traffic.DatagramsReceived;
 }

@@ -27,26 +27,26 @@ internal static class TcpPath
     {
         const string Meanwhile = "Meanwhile look-ups come from this node's cache, and other nodes don't find its services.";
         return probe.Tcp == ProbeOutcome.Answer
-            ? new("no-steward", true, $"{leader.Name} leads and takes TCP connections, but this node is not served by its steward. {Meanwhile}",
-                $"'journalctl -u fulcrum' here tells why. If calls time out, the way may swallow large packets: where 'ping -s 9000 {leader.Address.ToIPAddress()}' gets no answer and a plain ping does, "
+            ? new("no-steward", true, $"{leader.Name} leads and accepts TCP connections, but its steward does not serve this node. {Meanwhile}",
+                $"'journalctl -u fulcrum' here tells why. If calls time out, the path may drop large packets: if 'ping -s 9000 {leader.Address.ToIPAddress()}' gets no answer and a plain ping does, "
                 + "give machines and switches one MTU.")
             : new("no-steward", true, $"{leader.Name} leads, and {Refusal(probe)}. {Meanwhile}", Remedy(leader, probe));
     }
 
     /// <summary>The same where this node leads: its reeve goes to its steward by TCP like any other.</summary>
-    public static Finding OfOwnSteward(Member self) => new("no-steward", true, "This node leads, and does not reach its own steward.",
-        $"Allow TCP port {self.Address.Port} into this machine, also from itself: 'nft list ruleset' shows what forbids it. If nothing does, see whether it gets processor time.");
+    public static Finding OfOwnSteward(Member self) => new("no-steward", true, "This node leads, but can't reach its own steward.",
+        $"Allow TCP port {self.Address.Port} into this machine, also from itself: 'nft list ruleset' shows what blocks it. If nothing does, check that the node gets CPU time.");
 
     /// <summary>Either of those, with a word more while so many members may still stand in line at a new leader: that looks like a firewall, or a wrong MTU.</summary>
     public static Finding OrInLine(Finding finding, int members, TimeSpan leaderFor) => new StewardOptions().LongestRebuildTime(members) - leaderFor is { Ticks: > 0 } left
-        ? finding with { Remedy = $"If the leader is new, its {members} members may still stand in line there: give it up to {Math.Ceiling(left.TotalSeconds)} s. {finding.Remedy}" }
+        ? finding with { Remedy = $"If the leader is new, its {members} members may still be waiting to connect: give it up to {Math.Ceiling(left.TotalSeconds)} s. {finding.Remedy}" }
         : finding;
 
     /// <summary>What to say where this node has given up the lead of late; null where it hasn't.</summary>
     public static Finding? OfSteppedDown(FlockStanding standing, NodeFacts node) => standing.Election is { } election && standing.ReadAt < election.ReluctantUntil
         ? new("stepped-down", true, new SteppedDown(node.Address.Port).Text,
-            $"'crux doctor {node.Name}' on another member tells whether that is still so. Allow TCP port {node.Address.Port} into this machine and out of the others; 'nft list ruleset' on each shows what forbids it. "
-            + "Machines that were starved of their processors look the same. This is told for twenty minutes.")
+            $"'crux doctor {node.Name}' on another member tells whether that is still so. Allow TCP port {node.Address.Port} into this machine and out of the others; 'nft list ruleset' on each shows what blocks it. "
+            + "CPU starvation has the same symptoms. This warning stays for twenty minutes.")
         : null;
 
     /// <summary>What to do about a firewall that rejects.</summary>
@@ -54,13 +54,13 @@ internal static class TcpPath
         $"Allow UDP and TCP port {port} there. With firewalld: 'firewall-cmd --permanent --add-port={port}/udp --add-port={port}/tcp', then 'firewall-cmd --reload'.";
 
     // Nobody is evicted whom others hear: the way between two members may be dead for good.
-    private static string Refusal(ProbeResult probe) => probe.Udp == ProbeOutcome.Answer ? "takes no TCP connection from here" : "answers this node neither by UDP nor by TCP";
+    private static string Refusal(ProbeResult probe) => probe.Udp == ProbeOutcome.Answer ? "accepts no TCP connection from here" : "answers this node neither by UDP nor by TCP";
 
     private static string Remedy(Member member, ProbeResult probe) => probe.Udp switch
     {
-        ProbeOutcome.Answer => $"Unless it is just starting: allow TCP port {member.Address.Port} out of this machine and into {member.Name}; 'nft list ruleset' on each shows what forbids it.",
+        ProbeOutcome.Answer => $"Unless it is just starting: allow TCP port {member.Address.Port} out of this machine and into {member.Name}; 'nft list ruleset' on each shows what blocks it.",
         ProbeOutcome.Rejected => $"A firewall rejects it. {OpenFirewall(member.Address.Port)}",
-        ProbeOutcome.NoWay => $"This machine finds no way there. Unless {member.Name} was just switched off: see 'ip route get {member.Address.ToIPAddress()}', and compare the netmasks of both ('ip address').",
-        _ => $"If it has just stopped, it is gone from the view in seconds. Else look at routes and firewalls between this machine and {member.Name}: UDP and TCP port {member.Address.Port} must pass both ways.",
+        ProbeOutcome.NoWay => $"This machine has no route to it. Unless {member.Name} was just switched off: see 'ip route get {member.Address.ToIPAddress()}', and compare the netmasks of both ('ip address').",
+        _ => $"If it has just stopped, it leaves the view within seconds. Otherwise check routes and firewalls between this machine and {member.Name}: UDP and TCP port {member.Address.Port} must pass both ways.",
     };
 }

@@ -16,7 +16,7 @@ public static class UnreadReasons
         RejectReason.Length => "too short or too long",
         RejectReason.Version => "another protocol or version",
         RejectReason.ForeignFlock => "another secret, name or bloc",
-        RejectReason.Echo => "said to be this node's own",
+        RejectReason.Echo => "claims to come from this node",
         RejectReason.TooManySenders => "more new senders than can be checked",
         RejectReason.NotAuthentic => "for another address or boot, damaged or forged",
         RejectReason.Replay => "seen before, or too old to tell",

@@ -17,26 +17,26 @@ internal static class VoterShortage
             return null;
         if (election.Voters.IsEmpty)
         {
-            return new("no-voters", true, $"No leader is elected any more: none of the voters of lineage {election.Lineage} is heard of here.",
-                "Start the machines that voted; this node has not met them since it started, and can't name them. If they run, it does not reach them, or its flock file has been replaced: "
-                + $"'crux doctor ADDRESS' asks one. If they are lost for good: {Refound}.");
+            return new("no-voters", true, $"No leader can be elected: this node has not heard from any voter of lineage {election.Lineage}.",
+                "Start the voters' machines. This node has not seen them since it started, so it can't name them. If they are running, it can't reach them, or its flock file has been replaced: "
+                + $"probe one with 'crux doctor ADDRESS'. If they are permanently lost: {Refound}.");
         }
         var missing = election.Voters.Where(voter => voter.Presence != VoterPresence.Here).ToList();
         if (!election.LacksMajority)
         {
             return new("no-election", true, $"No leader is elected, though {election.VotersHere} of {election.Voters.Length} voters are here{(missing.Count == 0 ? "" : $" (not {Names(missing)})")}.",
-                "Run 'crux doctor' on each of the voters that 'crux leader' lists: others may vote by now, and this node not have heard of it. "
+                "Run 'crux doctor' on each of the voters that 'crux leader' lists: the voters may have changed without this node knowing. "
                 + "Then look at their disks and at datagrams lost between them: 'journalctl -u fulcrum' there, 'crux status' for what was rejected or dropped.");
         }
         if (missing.TrueForAll(voter => voter.Presence == VoterPresence.Revoked))
         {
             return new("no-majority", true,
-                $"No fenced leader: {missing.Count} of {election.Voters.Length} voters were shut out at once ({Names(missing)}). They still have the flock's keys until others vote in their place.", $"Run {Refound}.");
+                $"No fenced leader: {missing.Count} of {election.Voters.Length} voters were shut out at once ({Names(missing)}). They still have the flock's keys until new voters replace them.", $"Run {Refound}.");
         }
         var needed = (election.Voters.Length / 2) + 1 - election.VotersHere;
         return new("no-majority", true,
-            $"No fenced leader: {missing.Count} of {election.Voters.Length} voters are gone ({Names(missing)}). The registry takes no changes, and keys are not rotated.",
-            $"Bring {needed} of them back with {(needed == 1 ? "its disk" : "their disks")}, or mend the network to them: 'crux doctor {missing[0].Address}' asks there. If they are lost for good, disks and all: {Refound}.");
+            $"No fenced leader: {missing.Count} of {election.Voters.Length} voters are gone ({Names(missing)}). The registry accepts no changes, and keys are not rotated.",
+            $"Bring {needed} of them back with {(needed == 1 ? "its disk" : "their disks")}, or repair the network: 'crux doctor {missing[0].Address}' probes one. If they and their disks are permanently lost: {Refound}.");
     }
 
     /// <summary>The voters that are missing while a leader is still elected; null if there are none.</summary>
@@ -48,7 +48,7 @@ internal static class VoterShortage
         var spare = election.VotersHere - (election.Voters.Length / 2) - 1;
         return new("voter-missing", true,
             $"{missing.Count} of {election.Voters.Length} voters {(missing.Count == 1 ? "is" : "are")} gone ({Names(missing)}): {(spare > 0 ? $"the quorum survives the loss of {spare} more" : "the loss of another ends the quorum")}.",
-            "If there is a member to take its place, that happens within seconds; otherwise bring it back or add a node. Before you stop a node, run 'crux node safe-to-stop NODE'.");
+            "A spare member replaces a missing voter within seconds. If there is none, bring the voter back or add a node. Before you stop a node, run 'crux node safe-to-stop NODE'.");
     }
 
     private static string Names(List<VoterReport> voters) =>
