@@ -32,7 +32,7 @@ internal static class TrustTargets
         foreach (var closed in RulesOf(changes, RuleChangeKind.Add).Where(to => ModeOf(before, to) != TrustMode.Strict && ModeOf(after, to) == TrustMode.Strict))
             run.Warn($"Calls to {closed} that no rule allows are refused from now on. See what passed so far with 'crux trust log', or go back with 'crux trust mode learn {closed}'.");
         foreach (var opened in RulesOf(changes, RuleChangeKind.Drop).Where(to => ModeOf(before, to) == TrustMode.Strict && ModeOf(after, to) != TrustMode.Strict))
-            run.Warn($"That was the last rule that kept {opened} strict: any caller that no rule denies may now call it. Close it with 'crux trust mode strict {opened}'.");
+            run.Warn($"That was the last rule that kept {opened} strict: any caller that no rule denies may call it from now on. Close it with 'crux trust mode strict {opened}'.");
     }
 
     private static async Task<ListServicesReply?> ListAsync(NodeConnection node, CancellationToken cancellationToken)
