@@ -1,4 +1,3 @@
-using System.Globalization;
 using Crux.Khan.Planning;
 using Crux.Node.Systems;
 using Microsoft.AspNetCore.Builder;
@@ -56,12 +55,8 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
         Name = node.View.Current.Find(node.Facts.Id)?.Name ?? node.Facts.Name,
         Address = node.Facts.Address.ToIPAddress().ToString(),
         Rack = node.Facts.Rack,
-        CpuMillis = (int)(Capacity("cores", Environment.ProcessorCount) * 1_000) - _local.Instances.Sum(instance => instance.Spec.CpuMillis),
-        MemoryBytes = (long)(Capacity("memory-mib", GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >> 20) * (1 << 20)) - _local.Instances.Sum(instance => instance.Spec.MemoryBytes),
+        CpuMillis = (Environment.ProcessorCount * 1_000) - _local.Instances.Sum(instance => instance.Spec.CpuMillis),
+        MemoryBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - _local.Instances.Sum(instance => instance.Spec.MemoryBytes),
         Attributes = { _attributes.ToDictionary() },
     };
-
-    // The attributes come first, so that an operator can keep part of a machine free with 'crux node set'.
-    private double Capacity(string attribute, long measured) =>
-        double.TryParse(_attributes.GetValueOrDefault(attribute), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var value) ? value : measured;
 }
