@@ -8,7 +8,7 @@ namespace Crux.Client;
 public static class CruxServerCalls
 {
     /// <summary>
-    /// A token that is cancelled when the service begins to stop. A stream then has <c>Crux:DrainGrace</c> to finish. After that,
+    /// A token that is cancelled when the service begins to stop. A stream then has <c>Crux:StreamGrace</c> to finish. After that,
     /// <see cref="ServerCallContext.CancellationToken"/> is cancelled and the stream ends with UNAVAILABLE.
     /// </summary>
     public static CancellationToken GetStoppingToken(this ServerCallContext context) =>

@@ -39,9 +39,16 @@ public sealed class CruxServiceOptions : IValidatableObject
     [TimeSpanRange("00:00:00.010", "00:10:00", ErrorMessage = "Crux:HealthDeadline must be from 10ms to 10m.")]
     public TimeSpan HealthDeadline { get; set; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The longest that a service keeps accepting calls after it was asked to quit; open streams then end. Default 10 s; from 0 to 1 h.</summary>
+    /// <summary>The longest that a service keeps accepting calls after it was asked to quit. Default 10 s; from 0 to 1 h.</summary>
     [TimeSpanRange("00:00:00", "01:00:00", ErrorMessage = "Crux:DrainGrace must be from 0 to 1h.")]
     public TimeSpan DrainGrace { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// How long open streams may go on after the service was asked to quit; at least <see cref="DrainGrace"/>. From 0 to 1 h.
+    /// By default they end 3 s before the host's <c>ShutdownTimeout</c>, which is 30 s.
+    /// </summary>
+    [TimeSpanRange("00:00:00", "01:00:00", ErrorMessage = "Crux:StreamGrace must be from 0 to 1h.")]
+    public TimeSpan StreamGrace { get; set; } = TimeSpan.FromHours(1);
 
     /// <summary>A draining service leaves once no call ran or came for this long. Default 500 ms; from 0 to 1 min.</summary>
     [TimeSpanRange("00:00:00", "00:01:00", ErrorMessage = "Crux:DrainQuiet must be from 0 to 1m.")]

@@ -57,6 +57,7 @@ public sealed class TestService : IAsyncDisposable
             options.HealthDeadline = TimeSpan.FromMilliseconds(500);
             options.DrainQuiet = TimeSpan.FromMilliseconds(100);
             options.DrainGrace = TimeSpan.FromSeconds(3);
+            options.StreamGrace = TimeSpan.Zero;
             options.ReconnectPause = TimeSpan.FromMilliseconds(50);
             configure?.Invoke(options);
         });

@@ -11,6 +11,9 @@ internal sealed class RetryBudget(TimeProvider time)
 
     private const double RetriesPerSecond = 1;
 
+    /// <summary>So that one failing method does not end failover for a channel whose other calls succeed.</summary>
+    private const double RetriesPerSuccess = 0.1;
+
     private readonly Lock _lock = new();
     private double _left = MaxRetries;
     private long _countedAt = time.GetTimestamp();
@@ -20,13 +23,15 @@ internal sealed class RetryBudget(TimeProvider time)
     /// <summary>Pays for the retries of a call that failed.</summary>
     public void Spend(int retries) => Take(retries);
 
-    private double Take(int retries)
+    public void Earn() => Take(-RetriesPerSuccess);
+
+    private double Take(double retries)
     {
         lock (_lock)
         {
             var now = time.GetTimestamp();
             var grown = Math.Min(MaxRetries, _left + (time.GetElapsedTime(_countedAt, now).TotalSeconds * RetriesPerSecond));
-            (_left, _countedAt) = (Math.Max(0, grown - retries), now);
+            (_left, _countedAt) = (Math.Clamp(grown - retries, 0, MaxRetries), now);
             return _left;
         }
     }

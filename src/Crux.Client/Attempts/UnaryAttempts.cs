@@ -51,6 +51,7 @@ internal sealed class UnaryAttempts<TResponse>(Route route, CallNote note, Attem
                     var headers = attempt.ResponseHeadersAsync;
                     await headers;
                     _headers.Settle(headers);
+                    route.Retries.Earn();
                     ClientTelemetry.CountCall(route.Selector.Name, "ok");
                     return response;
                 }

@@ -89,7 +89,7 @@ internal sealed class ServedPoint : IServicePoint
         await _calls.DrainAsync(_options.DrainQuiet, grace, CancellationToken.None);
         // While it still has its address: the next one there is another.
         await _leave(this);
-        await State.EndStreamsAsync(grace - _calls.Time.GetElapsedTime(start), CancellationToken.None);
+        await State.EndStreamsAsync(ServingState.StreamLimit(grace, _options.StreamGrace, new Microsoft.Extensions.Hosting.HostOptions().ShutdownTimeout) - _calls.Time.GetElapsedTime(start), CancellationToken.None);
         await _app.StopAsync();
         await _app.DisposeAsync();
         await _stop.CancelAsync();

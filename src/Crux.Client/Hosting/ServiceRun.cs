@@ -137,7 +137,7 @@ internal sealed class ServiceRun : IHostedLifecycleService, IQuittable, IDisposa
         await Calls.DrainAsync(_options.DrainQuiet, grace, cancellationToken);
         _reporter.Drained(Calls.InFlight);
         await _beats.SayGoodbyeAsync(_options.ReconnectPause * 5);
-        await _state.EndStreamsAsync(grace - _process.Link.Time.GetElapsedTime(start), cancellationToken);
+        await _state.EndStreamsAsync(ServingState.StreamLimit(grace, _options.StreamGrace, _host.ShutdownTimeout) - _process.Link.Time.GetElapsedTime(start), cancellationToken);
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -7,6 +7,7 @@ internal sealed class ServingState : IDisposable
     private const int MaxWaits = 10;
 
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan HostReserve = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LongestRest = TimeSpan.FromHours(1);
 
     private readonly Lock _lock = new();
@@ -44,12 +45,26 @@ internal sealed class ServingState : IDisposable
         Changed?.Invoke();
     }
 
+    /// <summary>The time from the start of a stop until open streams end. The host resets them at its own timeout, so they must end before that.</summary>
+    public static TimeSpan StreamLimit(TimeSpan drainGrace, TimeSpan streamGrace, TimeSpan hostTimeout)
+    {
+        var limit = hostTimeout == Timeout.InfiniteTimeSpan || streamGrace < hostTimeout - HostReserve ? streamGrace : hostTimeout - HostReserve;
+        return limit > drainGrace ? limit : drainGrace;
+    }
+
     /// <summary>
-    /// Ends the open streams when the rest of the grace period has passed. If it has passed already, this waits until their status is on
+    /// Waits for the open streams, and ends those that outlast <paramref name="rest"/>. It then waits until their status is on
     /// its way: a client that is still sending loses the status if the connection closes right after it.
     /// </summary>
     public async Task EndStreamsAsync(TimeSpan rest, CancellationToken cancellationToken)
     {
+        while (rest > TimeSpan.Zero && Volatile.Read(ref _streams) > 0 && !cancellationToken.IsCancellationRequested)
+        {
+            var start = TimeProvider.System.GetTimestamp();
+            await Task.Delay(rest < Linger ? rest : Linger, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            rest -= TimeProvider.System.GetElapsedTime(start);
+        }
+        // For a stream that begins before the listener closes.
         if (rest > TimeSpan.Zero)
         {
             lock (_lock)

@@ -6,13 +6,15 @@ namespace Crux.Client.Hosting;
 /// <summary>Gives a stream that the service's stop has ended the status UNAVAILABLE, whether its handler then throws or returns.</summary>
 internal sealed class StopInterceptor(ServingState state) : Interceptor
 {
-    private static readonly Status Stopping = new(StatusCode.Unavailable, "The service is stopping: start the call again to reach another instance.");
+    private static readonly Status Stopping = new(StatusCode.Unavailable, "The service is stopping, and may have processed a part of this call. Start it again to reach another instance.");
 
     public override async Task<TResponse> ClientStreamingServerHandler<TRequest, TResponse>(
         IAsyncStreamReader<TRequest> requestStream, ServerCallContext context, ClientStreamingServerMethod<TRequest, TResponse> continuation)
     {
         TResponse response = null!;
-        await RunAsync(context, async () => response = await continuation(requestStream, context));
+        var requests = new WatchedReader<TRequest>(requestStream, state);
+        // An upload that was read to its end and answered is done, however late; its caller must not send it again.
+        await RunAsync(context, async () => response = await continuation(requests, context), () => response is not null && requests.IsComplete);
         return response;
     }
 
@@ -24,7 +26,7 @@ internal sealed class StopInterceptor(ServingState state) : Interceptor
         IAsyncStreamReader<TRequest> requestStream, IServerStreamWriter<TResponse> responseStream, ServerCallContext context, DuplexStreamingServerMethod<TRequest, TResponse> continuation) =>
         RunAsync(context, () => continuation(requestStream, responseStream, context));
 
-    private async Task RunAsync(ServerCallContext context, Func<Task> handler)
+    private async Task RunAsync(ServerCallContext context, Func<Task> handler, Func<bool>? isComplete = null)
     {
         // The application may serve gRPC on listeners of its own too.
         var ending = context.GetHttpContext().Features.Get<PeerConnection>() is null ? CancellationToken.None : state.Ending;
@@ -38,7 +40,22 @@ internal sealed class StopInterceptor(ServingState state) : Interceptor
         {
             // The handler was interrupted; the status below says why.
         }
-        if (ending.IsCancellationRequested)
+        if (ending.IsCancellationRequested && isComplete?.Invoke() != true)
             throw new RpcException(Stopping, new Metadata { { CruxTrailers.Stopped, "1" } });
+    }
+
+    private sealed class WatchedReader<T>(IAsyncStreamReader<T> inner, ServingState state) : IAsyncStreamReader<T>
+    {
+        /// <summary>Whether the client ended the stream, and not the stop.</summary>
+        public bool IsComplete { get; private set; }
+
+        public T Current => inner.Current;
+
+        public async Task<bool> MoveNext(CancellationToken cancellationToken)
+        {
+            var hasNext = await inner.MoveNext(cancellationToken);
+            IsComplete |= !hasNext && !state.Ending.IsCancellationRequested;
+            return hasNext;
+        }
     }
 }

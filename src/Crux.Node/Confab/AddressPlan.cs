@@ -50,7 +50,7 @@ public sealed record AddressPlan(NetAddress Address, IReadOnlyList<AddressRange>
         // A range that holds this node is the operator's word on its neighbourhood, narrower or wider; others come on top of the guess.
         var here = given.Exists(range => range.Contains(local.Address));
         var others = Others(own, contacts);
-        var networks = NetworksBeside(local, interfaces, given, others);
+        var networks = NetworksBeside(local, interfaces, given, others, route);
         return new(own, Widest(here ? given : [around, .. given]), others.FindAll(contact => !OtherNetwork.Forbid(networks, contact))) { OtherNetworks = networks };
     }
 
@@ -75,7 +75,8 @@ public sealed record AddressPlan(NetAddress Address, IReadOnlyList<AddressRange>
         [.. contacts.Take(FlockOptions.MaxContacts).Select(text => ContactAddress.FindProblem(text, out var contact) is null ? route?.Invoke(contact.ToIPAddress()) : null).OfType<NetAddress>()];
 
     // An address on the loopback interface is meant to be used on every link. A router's other addresses are known to the machines behind it.
-    private static List<OtherNetwork> NetworksBeside(LocalInterface local, IReadOnlyList<LocalInterface> interfaces, List<AddressRange> ranges, List<NetAddress> contacts)
+    private static List<OtherNetwork> NetworksBeside(
+        LocalInterface local, IReadOnlyList<LocalInterface> interfaces, List<AddressRange> ranges, List<NetAddress> contacts, Func<IPAddress, NetAddress?>? route)
     {
         var networks = new List<OtherNetwork>();
         if (local.IsLoopback || !local.Address.IsV4)
@@ -84,7 +85,9 @@ public sealed record AddressPlan(NetAddress Address, IReadOnlyList<AddressRange>
         foreach (var other in interfaces.Where(other => other is { IsLoopback: false, IsInner: false, Address: { IsV4: true, IsLinkLocal: false } } && other.Interface != local.Interface))
         {
             var range = AddressRange.Around(other.Address, Math.Max(other.PrefixLength, AddressRange.ShortestPrefix));
-            if (!Overlap(range, home))
+            // The interface may be down, or a more specific route may lead through the node's own.
+            var hosts = contacts.Where(range.Contains).DefaultIfEmpty(range.At(range.At(1, 0) == other.Address ? 2u : 1u, 0));
+            if (!Overlap(range, home) && !hosts.Any(host => range.Contains(host) && route?.Invoke(host.ToIPAddress()) == local.Address))
                 networks.Add(new(other.Interface, other.Address, range, contacts.Exists(range.Contains) || ranges.Exists(given => Overlap(given, range)), IsAvoided: !other.Forwards));
         }
         return networks;

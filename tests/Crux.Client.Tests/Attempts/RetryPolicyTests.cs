@@ -81,6 +81,17 @@ public sealed class RetryPolicyTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Calls_that_succeed_refill_the_budget()
+    {
+        var budget = new Client.Attempts.RetryBudget(new Microsoft.Extensions.Time.Testing.FakeTimeProvider());
+        budget.Spend(100);
+        Assert.False(budget.AllowsRetry);
+        for (var i = 0; i < 11; i++)
+            budget.Earn();
+        Assert.True(budget.AllowsRetry);
+    }
+
+    [Fact]
     public async Task Retries_that_succeed_are_not_throttled()
     {
         _service.Names.BeforeAnswer = () => _attempts % 5 < 4 ? Refuse("0") : Task.FromResult(_attempts++);

@@ -41,6 +41,36 @@ public sealed class StoppedStreamTests
         await stopping;
     }
 
+    [Theory]
+    [InlineData(10, 3_600, 30, 27)]
+    [InlineData(10, 3_600, 300, 297)]
+    [InlineData(10, 20, 30, 20)]
+    [InlineData(10, 0, 30, 10)]
+    public void Streams_last_until_shortly_before_the_host_would_reset_them(int drain, int stream, int host, int expected) =>
+        Assert.Equal(expected, Client.Hosting.ServingState.StreamLimit(TimeSpan.FromSeconds(drain), TimeSpan.FromSeconds(stream), TimeSpan.FromSeconds(host)).TotalSeconds);
+
+    [Fact]
+    public async Task An_upload_that_was_read_to_its_end_gets_its_answer_after_the_grace_period()
+    {
+        await using var node = await LocalNode.StartNewAsync();
+        await using var service = await StartAsync(node, TimeSpan.FromMilliseconds(100));
+        await using var channel = CruxChannel.For("streams1", options => options.Socket = node.Socket);
+        var read = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _script.Run = async (_, heard, _, cancel) =>
+        {
+            read.SetResult(await heard!.ReadAllAsync(cancel).CountAsync(cancel));
+            await Task.Delay(Timeout.InfiniteTimeSpan, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        };
+        using var call = channel.CreateCallInvoker().AsyncClientStreamingCall(StreamService.CollectMethod, null, new(cancellationToken: Cancel));
+        await call.RequestStream.WriteAsync(Word, Cancel);
+        await call.RequestStream.CompleteAsync();
+        Assert.Equal(1, await read.Task);
+
+        await service.App.StopAsync(Cancel);
+
+        Assert.Equal(new StringValue(), await call.ResponseAsync);
+    }
+
     [Fact]
     public async Task A_handler_learns_of_the_stop_and_may_end_its_stream_itself()
     {
@@ -67,7 +97,7 @@ public sealed class StoppedStreamTests
     {
         await using var node = await LocalNode.StartNewAsync();
         using var quit = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
-        var running = CruxHost.RunAsync(ServeAsync, [$"--Crux:Socket={node.Socket}", "--Crux:DrainGrace=100ms", "--Crux:Bind=127.0.0.1:0"], NullLoggerFactory.Instance, quit.Token);
+        var running = CruxHost.RunAsync(ServeAsync, [$"--Crux:Socket={node.Socket}", "--Crux:DrainGrace=100ms", "--Crux:StreamGrace=500ms", "--Crux:Bind=127.0.0.1:0"], NullLoggerFactory.Instance, quit.Token);
         await using var channel = CruxChannel.For("streams1", options => options.Socket = node.Socket);
         var told = CancellationToken.None;
         _script.Run = async (_, _, responses, cancel) =>

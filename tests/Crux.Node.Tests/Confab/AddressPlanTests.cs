@@ -196,6 +196,13 @@ public sealed class AddressPlanTests
         Assert.True(Assert.Single(plan.OtherNetworks).IsWanted);
     }
 
+    [Fact]
+    public void A_contact_on_another_interfaces_network_is_kept_if_the_route_to_it_leaves_from_the_nodes_address()
+    {
+        var plan = AddressPlan.Make("10.1.5.3", 23123, [], ["10.2.0.7"], [Lo, Eth0, Eth1], _ => Eth0.Address);
+        Assert.Equal((1, 0), (plan.Contacts.Count, plan.OtherNetworks.Count));
+    }
+
     [Theory, InlineData("10.200.0.0/24", "10.200.0.7:23123"), InlineData("10.0.0.0/8", "10.1.5.3:23123"), InlineData("127.0.0.0/24", "10.1.5.3:23123")]
     public void A_routed_address_on_loopback_is_taken_if_no_other_is_in_the_range(string range, string address) =>
         Assert.Equal(address, AddressPlan.Make(null, 23123, [range], [], [Lo, Of("lo", "10.200.0.7", 32, isLoopback: true), Eth0]).Address.ToString());
