@@ -22,7 +22,7 @@ internal static class OperatorCommand
         var name = new Argument<string>("NAME") { Description = "What the operator is called in 'crux audit'" };
         var role = new Option<OperatorRole>("--role")
         {
-            Description = "view: read only; operate: also admission, keys, lost members and log levels; trust: also rules, revocations and the secret",
+            Description = "view: read only; operate: also running programs on every node, admission, keys, lost members and log levels; trust: also rules, revocations and the secret",
             HelpName = "view|operate|trust",
             Required = true,
             CustomParser = result =>

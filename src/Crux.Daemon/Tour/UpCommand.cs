@@ -29,8 +29,8 @@ internal static class UpCommand
 
         var command = new Command(
             "up",
-            "Start a flock in this one process, each node on a loopback address of its own, and watch it come to life: nodes find each other, "
-            + "a leader is there, a service registers, a client follows it to its next version, the leader is lost, and the calls go on.")
+            "Start a flock in this one process, each node on its own loopback address, and show what it does: nodes find each other and "
+            + "elect a leader, a service registers, a client follows it to its next version, the leader is lost, and the calls go on.")
         {
             nodes, keep, json, samples, crux,
         };
