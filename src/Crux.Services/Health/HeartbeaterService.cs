@@ -47,7 +47,8 @@ internal sealed class HeartbeaterService(HeartbeaterDriver driver, ILocalNames n
             var subscription = await driver.SubscribeProcessAsync(life.Token);
             foreach (var entry in subscription.Entries)
                 await responseStream.WriteAsync(HealthShape.Opening(entry, subscription.Sequence), life.Token);
-            await responseStream.WriteAsync(new Protos.Verdict { Sequence = subscription.Sequence, Kind = Protos.VerdictKind.SnapshotEnd }, life.Token);
+            // gRPC resets the stream if a write's token fires, and a stop right after this message must still end it with UNAVAILABLE.
+            await responseStream.WriteAsync(new Protos.Verdict { Sequence = subscription.Sequence, Kind = Protos.VerdictKind.SnapshotEnd }, context.CancellationToken);
             await foreach (var verdict in subscription.Following.ReadAllAsync(life.Token))
                 await responseStream.WriteAsync(HealthShape.ToProto(verdict), life.Token);
             life.ThrowIfNodeStops();
