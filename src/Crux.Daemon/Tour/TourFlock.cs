@@ -17,6 +17,9 @@ internal sealed class TourFlock : IAsyncDisposable
     private const string FlockName = "tour";
     private const string BlocName = "loopback";
 
+    /// <summary>Root in a container may not make mount namespaces, and then instances must be able to pass through to their own folders.</summary>
+    private const UnixFileMode Searchable = DurableFile.OwnerOnly | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
+
     private readonly string _directory;
 
     private TourFlock(string directory, uint block) => (_directory, Range) = (directory, new AddressRange(block, 24));
@@ -60,6 +63,7 @@ internal sealed class TourFlock : IAsyncDisposable
         var pid = (uint)Environment.ProcessId;
         var block = 0x7F00_0000u | ((64 + (pid / 256 % 128)) << 16) | (pid % 256 << 8);
         var directory = System.IO.Directory.CreateTempSubdirectory("crux-up-").FullName;
+        File.SetUnixFileMode(directory, Searchable);
         return new TourFlock(directory, block);
     }
 
@@ -84,6 +88,7 @@ internal sealed class TourFlock : IAsyncDisposable
         var name = $"node{number}";
         var address = Range.At((uint)number, Port);
         var home = System.IO.Directory.CreateDirectory(Path.Combine(_directory, $"n{number}")).FullName;
+        File.SetUnixFileMode(home, Searchable);
         var socket = Path.Combine(home, "reeve.sock");
         // Its own: the machine's is about the machine's node, and this user may not be allowed to look at it.
         var identities = Path.Combine(home, "identities");
