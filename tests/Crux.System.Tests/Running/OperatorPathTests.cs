@@ -84,10 +84,13 @@ public sealed class OperatorPathTests
     private static async Task MoveAsync(RunningFlock flock)
     {
         var before = flock.Pids("/bin/sleep 7001");
-        var follower = flock.StartCrux("logs", "hello1", "--follow", "--tail", "0");
+        var follower = flock.StartCrux("logs", "hello1", "--follow", "--tail", "1");
+        Task FollowerShowsAsync(int instances) =>
+            Eventually.HoldsAsync(RunningFlock.Limit, () => follower.Out.Split("got `id`").Length > instances ? null : follower.Story, TestContext.Current.CancellationToken);
+        await FollowerShowsAsync(3);
         await flock.CruxAsync("restart", "hello1", "--wait");
         Assert.Equal(3, flock.Pids("/bin/sleep 7001").Except(before).Count());
-        await Eventually.HoldsAsync(RunningFlock.Limit, () => follower.Out.Contains("got `id`") ? null : follower.Story, TestContext.Current.CancellationToken);
+        await FollowerShowsAsync(6);
         follower.Signal(LabSignal.Interrupt);
         Assert.Equal(0, await follower.WaitForExitAsync(RunningFlock.Limit, TestContext.Current.CancellationToken));
 

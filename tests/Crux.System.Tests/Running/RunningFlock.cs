@@ -10,6 +10,9 @@ internal sealed class RunningFlock(LabFlock flock) : IAsyncDisposable
 
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(250);
 
+    // Commands that start at the same moment would otherwise share one output file.
+    private int _commands;
+
     public LabFlock Flock => flock;
 
     public IReadOnlyList<FulcrumHost> Nodes => flock.Nodes;
@@ -50,7 +53,7 @@ internal sealed class RunningFlock(LabFlock flock) : IAsyncDisposable
     }
 
     public LabProcess StartCrux(params string[] arguments) =>
-        flock.Lab.Start("crux", Programs.CruxCli, ["--socket", Asked.Socket, "--operator-key", flock.Lab.Directory.In("lab.operator"), "--timeout", "60s", .. arguments]);
+        flock.Lab.Start($"crux{++_commands}", Programs.CruxCli, ["--socket", Asked.Socket, "--operator-key", flock.Lab.Directory.In("lab.operator"), "--timeout", "60s", .. arguments]);
 
     public async Task<List<ShownInstance>> PsAsync(params string[] arguments) => Read(await CruxAsync(["ps", "--json", .. arguments])).Instances;
 
@@ -102,7 +105,7 @@ internal sealed class RunningFlock(LabFlock flock) : IAsyncDisposable
             node.Process.Signal(LabSignal.Kill);
         foreach (var node in nodes)
             await node.Process.WaitForExitAsync(Limit, CancellationToken.None);
-        foreach (var stop in nodes.Select(node => node.Host.Start("stop-all", Programs.Fulcrum, ["launcher", "--state", node.StateDirectory, "--stop-all"])).ToList())
+        foreach (var stop in nodes.Select(node => node.Host.Start($"stop-{node.Name}", Programs.Fulcrum, ["launcher", "--state", node.StateDirectory, "--stop-all"])).ToList())
             Assert.True(await stop.WaitForExitAsync(Limit, CancellationToken.None) == 0, stop.Story);
     }
 
