@@ -1,0 +1,51 @@
+# shellcheck shell=bash
+# Read by ./test: finds and installs the Debian packages that tests need. STYLE.md describes packages.txt.
+
+# Prints the package of each line of a packages.txt whose command is missing.
+missing_packages() {
+    local command package rest number=0
+    while read -r command package rest || [ -n "$command" ]; do
+        number=$((number + 1))
+        [ -n "$command" ] || continue
+        if [[ ! $package =~ ^[a-z0-9][a-z0-9.+-]*[a-z0-9+]$ || -n $rest ]]; then
+            echo "$1:$number: expected a command and its Debian package, such as 'etcd etcd-server'." >&2
+            return 1
+        fi
+        case $command in
+            /*) compgen -G "$command" ;;
+            *) PATH=$PATH:/usr/sbin:/sbin command -v "$command" ;;
+        esac >/dev/null || echo "$package"
+    done < <(LC_ALL=C sed '1s/^\xEF\xBB\xBF//; s/\r$//; s/#.*//' "$1")
+}
+
+installed_packages() { dpkg-query -W -f '${db:Status-Status} ${binary:Package}\n' | sed -n 's/^installed //p' | sort; }
+
+# Disables the services and timers of the packages named on standard input.
+disable_services() {
+    local file
+    xargs -r dpkg-query -L | while read -r file; do
+        case $file in
+            /etc/init.d/*) update-rc.d "${file##*/}" disable ;;
+            */lib/systemd/system/*.service | */lib/systemd/system/*.socket | */lib/systemd/system/*.timer) systemctl disable "${file##*/}" ;;
+        esac </dev/null || true
+    done
+}
+
+# Debian starts and enables a server when it installs one. Tests start their own, so this prevents the first and undoes the second.
+install_packages() (
+    policy=/usr/sbin/policy-rc.d
+    before=$(installed_packages)
+    trap 'rm -f $policy; [ ! -e $policy.crux-saved ] || mv $policy.crux-saved $policy; comm -13 <(echo "$before") <(installed_packages) | disable_services' EXIT
+    trap 'exit 1' INT TERM HUP
+    if [ -e $policy ] && ! grep -q CRUX_TEST_INSTALL $policy; then
+        mv $policy $policy.crux-saved || { trap - EXIT; exit 1; }
+    fi
+    # It applies only to this install, so it is harmless if SIGKILL leaves it behind.
+    cat >$policy <<TEXT && chmod 755 $policy || exit 1
+#!/bin/sh
+[ -z "\$CRUX_TEST_INSTALL" ] || exit 101
+[ ! -x $policy.crux-saved ] || exec $policy.crux-saved "\$@"
+TEXT
+    export DEBIAN_FRONTEND=noninteractive CRUX_TEST_INSTALL=1
+    apt-get install -y --no-install-recommends "$@" || { apt-get update -q && apt-get install -y --no-install-recommends "$@"; }
+)
