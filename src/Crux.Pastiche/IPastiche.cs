@@ -4,6 +4,9 @@ namespace Crux.Pastiche;
 /// <remarks>Thread-safe.</remarks>
 public interface IPastiche
 {
+    /// <summary>Where other systems say which files must stay.</summary>
+    FileRetention Retention { get; }
+
     /// <summary>
     /// The path of a verified local copy, fetched from other nodes if needed. A cached copy needs no network; a damaged one is dropped and fetched again.
     /// Concurrent calls for one file share one transfer.

@@ -39,6 +39,9 @@ public sealed class PasticheSystem : INodeSystem, IPastiche, IDisposable
     public IReadOnlyList<ServiceDescriptor> OperatorServices => [FileDesk.Descriptor];
 
     /// <inheritdoc/>
+    public FileRetention Retention { get; } = new();
+
+    /// <inheritdoc/>
     public IEnumerable<string> Warnings => _repair.Warning is { } warning ? [warning] : [];
 
     /// <inheritdoc/>

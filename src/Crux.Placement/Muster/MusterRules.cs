@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Pastiche.Archives;
@@ -13,7 +14,48 @@ public static class MusterRules
     public const string Kind = "muster v1";
 
     /// <summary>The largest signed record. A larger one is refused.</summary>
-    public const int MaxDocumentBytes = 4096;
+    public const int MaxDocumentBytes = 16 << 10;
+
+    /// <summary>The kind of a signed <see cref="Delegation"/>.</summary>
+    public const string DelegationKind = "muster delegation v1";
+
+    /// <summary>Why a record must not be run, as a clause; null if an operator signed it, or a key to which an operator delegated its api.</summary>
+    /// <param name="record">What <see cref="TryRead"/> gave with <paramref name="document"/>.</param>
+    public static string? FindProblem(SignedDocument document, MusterRecord record, string flockId, Func<Id128, OperatorRole> roleOf) =>
+        FindSignatureProblem(document, record, flockId, roleOf)
+        ?? (NeedsApproval(record) ? $"it was uploaded with an S3 key that may not publish {record.Api} without an operator's approval" : null);
+
+    /// <summary>Whether the record was signed by an S3 key whose delegation does not name its api. No signature is checked.</summary>
+    public static bool NeedsApproval(MusterRecord record) => TryReadDelegation(record, out _, out var delegation) && !delegation.Apis.Contains(record.Api);
+
+    /// <summary>Like <see cref="FindProblem"/>, but it accepts a record that only lacks approval. Such a record may be stored, and not run.</summary>
+    public static string? FindSignatureProblem(SignedDocument document, MusterRecord record, string flockId, Func<Id128, OperatorRole> roleOf)
+    {
+        if (record.Delegation.IsEmpty)
+            return document.FindProblem(Kind, flockId, roleOf);
+        if (!TryReadDelegation(record, out var signed, out var delegation) || !delegation.PublicKey.Span.SequenceEqual(document.SignerKey.Span))
+            return "its delegation is not for the key that signed it";
+        return signed.FindProblem(DelegationKind, flockId, roleOf) is { } problem
+            ? $"the delegation of its S3 key is not valid, because {problem}"
+            : document.FindProblem(Kind, flockId, _ => OperatorRole.Operate);
+    }
+
+    /// <summary>Reads a record's delegation, without checking its signature; false if it has none.</summary>
+    public static bool TryReadDelegation(MusterRecord record, [NotNullWhen(true)] out SignedDocument? document, [NotNullWhen(true)] out Delegation? delegation)
+    {
+        try
+        {
+            delegation = SignedDocument.TryRead(record.Delegation.Memory, out document) ? Delegation.Parser.ParseFrom(document.Body.Span) : null;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            (document, delegation) = (null, null);
+        }
+        return document is not null && delegation is not null;
+    }
+
+    /// <summary>The archive of a well-formed record, and its further files.</summary>
+    public static IEnumerable<Checksum> FilesOf(MusterRecord record) => record.Files.Prepend(record.Checksum).Distinct().Select(Checksum.Parse);
 
     /// <summary>Reads a signed record and checks its fields, but not its signature.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> raw, [NotNullWhen(true)] out SignedDocument? document, [NotNullWhen(true)] out MusterRecord? record)
@@ -36,7 +78,7 @@ public static class MusterRules
     /// <summary>Why <paramref name="wanted"/> can't be published under the name of <paramref name="existing"/>; null if both are the same program.</summary>
     public static string? FindConflict(MusterRecord existing, MusterRecord wanted)
     {
-        var difference = existing.Checksum != wanted.Checksum ? $"other bytes ({existing.Checksum})"
+        var difference = existing.Checksum != wanted.Checksum || !existing.Files.Equals(wanted.Files) ? $"other bytes ({existing.Checksum})"
             : existing.Function != wanted.Function || existing.Exec != wanted.Exec || existing.SelfRegistering != wanted.SelfRegistering
                 ? $"another entry point ({(existing.Function.Length > 0 ? existing.Function : existing.Exec)})"
                 : null;
@@ -53,7 +95,7 @@ public static class MusterRules
     private static bool IsWellFormed(MusterRecord record) =>
         NameRules.Holds(record.Horde)
         && InstanceName.TryParse(record.Instance, out var name, out _) && name.ToString() == record.Instance && name.Api == record.Api
-        && Checksum.TryParse(record.Checksum, out var sum, out _) && sum.ToString() == record.Checksum
+        && record.Files.Prepend(record.Checksum).All(text => Checksum.TryParse(text, out var sum, out _) && sum.ToString() == text)
         && record.SizeBytes >= 0
         && record.Exec.Length > 0 && ArtifactTree.Normalize(record.Exec) == record.Exec;
 }
