@@ -20,4 +20,7 @@ public sealed record Member
 
     /// <summary>The rack its operator put it in; empty where nobody said.</summary>
     public string Rack { get; init; } = "";
+
+    /// <summary>The version of its daemon: <c>0.2.0</c>, or <c>0.2.0+fulcrum_3</c> for a published build. Empty if unknown.</summary>
+    public string Version { get; init; } = "";
 }

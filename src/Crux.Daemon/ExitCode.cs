@@ -15,6 +15,9 @@ internal static class ExitCode
     /// <summary>It can't start as configured, or a check fails: the message says what to do.</summary>
     public const int Refused = 3;
 
+    /// <summary>Only a supervisor sees this: its child has stopped so that another build can start.</summary>
+    public const int HandOver = 75;
+
     /// <summary>A signal came twice, and it ended where it was: this plus the signal's number, as shells have it.</summary>
     public const int Signalled = 128;
 }

@@ -3,6 +3,7 @@ using System.CommandLine.Invocation;
 using Crux.Daemon;
 using Crux.Daemon.Check;
 using Crux.Daemon.Instances;
+using Crux.Daemon.Overlay;
 using Crux.Daemon.Run;
 using Crux.Daemon.Tour;
 
@@ -29,6 +30,7 @@ var root = new RootCommand(
     UpCommand.Create(),
     LauncherCommand.Create(),
     PluginHostCommand.Create(),
+    OverlayInfoCommand.Create(),
 };
 var parsed = root.Parse(args);
 // One mistake is a sentence or two, and no page of help; and the name of a C# type helps nobody.

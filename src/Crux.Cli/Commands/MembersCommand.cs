@@ -53,15 +53,20 @@ internal static class MembersCommand
 
     private static void Write(List<MemberInfo> members, bool withAttributes, Terminal terminal)
     {
-        var table = new TextTable("NAME", "ADDRESS", "STATUS", "RACK", "IN VIEW", "");
+        // A node of release 0.1.0 reports no versions.
+        string[] version = members.Exists(member => member.Version.Length > 0) ? ["VERSION"] : [];
+        var table = new TextTable(["NAME", "ADDRESS", "STATUS", "RACK", .. version, "IN VIEW", ""]);
         foreach (var member in members)
         {
             table.Add(
+            [
                 new Cell(member.Name, Tone.Strong), member.Address,
                 member.Unreachable ? new Cell("unreachable", Tone.Bad) : new Cell("alive", Tone.Good),
                 member.Rack.Length > 0 ? member.Rack : "-",
+                .. version.Select(_ => new Cell(member.Version)),
                 SpanText.Brief(member.InViewFor.ToTimeSpan()),
-                string.Join(", ", new[] { member.Leader ? "leader" : "", member.Self ? "this node" : "" }.Where(mark => mark.Length > 0)));
+                string.Join(", ", new[] { member.Leader ? "leader" : "", member.Self ? "this node" : "" }.Where(mark => mark.Length > 0)),
+            ]);
         }
         table.Write(terminal);
         if (!withAttributes)
@@ -76,5 +81,5 @@ internal static class MembersCommand
     private static MemberJson ToJson(MemberInfo member) => new(
         Words.Hex(member.NodeId), member.Name, member.Address, member.Incarnation, member.Unreachable ? "unreachable" : "alive", member.Leader, member.Self,
         member.Rack, member.InViewFor.ToTimeSpan().TotalSeconds,
-        new SortedDictionary<string, string>(member.Attributes, StringComparer.Ordinal));
+        new SortedDictionary<string, string>(member.Attributes, StringComparer.Ordinal), member.Version);
 }

@@ -17,7 +17,7 @@ internal static class ConsoleLogs
     public static ILoggerFactory Create(IConfiguration configuration, LogLevelOverrides levels) => LoggerFactory.Create(logging =>
     {
         logging.AddConfiguration(configuration.GetSection("Logging"));
-        if (SystemdHelpers.IsSystemdService())
+        if (SystemdHelpers.IsSystemdService() || Environment.GetEnvironmentVariable(Overlay.SupervisorLink.JournalVariable) == "1")
             logging.AddSystemdConsole();
         else
             logging.AddSimpleConsole(console => (console.SingleLine, console.TimestampFormat, console.ColorBehavior) = (true, TimestampFormat, LoggerColorBehavior.Default));

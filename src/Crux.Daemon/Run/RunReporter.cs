@@ -37,7 +37,7 @@ internal sealed partial class RunReporter(ILogger logger, ISystemdNotifier syste
 
     public void Stopped() => LogStopped();
 
-    private void Tell(ServiceState state)
+    public void Tell(ServiceState state)
     {
         try
         {

@@ -36,7 +36,7 @@ internal sealed class Watchdog : IAsyncDisposable
     public ValueTask DisposeAsync() => _timer?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     // What systemd.exec(5) sets for a service with WatchdogSec.
-    private static TimeSpan? Period()
+    public static TimeSpan? Period()
     {
         var forUs = Environment.GetEnvironmentVariable("WATCHDOG_PID") is not { Length: > 0 } pid
             || pid == Environment.ProcessId.ToString(CultureInfo.InvariantCulture);

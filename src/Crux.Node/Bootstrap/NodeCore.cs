@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Security.Cryptography;
 using Crux.Machines.Flock;
 using Crux.Machines.Flock.Durable;
@@ -20,8 +19,7 @@ namespace Crux.Node.Bootstrap;
 internal sealed record NodeCore(NodeIdentity Identity, NodeDoors Doors, FlockDriver Flock, NodeMemory Memory) : IAsyncDisposable
 {
     /// <summary>The version of this build.</summary>
-    public static string DaemonVersion { get; } =
-        typeof(NodeCore).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "0";
+    public static string DaemonVersion => RunningBuild.Version;
 
     /// <summary>What the flock has told since <see cref="Memory"/> was read.</summary>
     public NewsQueues News { get; } = new(Flock);

@@ -123,6 +123,7 @@ internal sealed partial class OperatorService(
                 Leader = outside is null && member.Id == view.Leader,
                 Self = member.Id == view.Self,
                 Rack = member.Rack,
+                Version = member.Version,
                 InViewFor = Duration.FromTimeSpan(chronicle.InViewFor(member.Id)),
             };
             if (byAddress.TryGetValue(member.Address, out var said))

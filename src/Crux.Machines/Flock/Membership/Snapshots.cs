@@ -157,7 +157,7 @@ internal sealed class Snapshots
         }
         var shown = new Member
         {
-            Id = id, Name = name, Address = record.Address, Incarnation = record.Incarnation, Rack = blob.Rack,
+            Id = id, Name = name, Address = record.Address, Incarnation = record.Incarnation, Rack = blob.Rack, Version = blob.Version,
             Status = record.Status == RecordStatus.Unreachable ? MemberStatus.Unreachable : MemberStatus.Alive,
         };
         // Readers hold on to what they were shown: the same member is the same object.

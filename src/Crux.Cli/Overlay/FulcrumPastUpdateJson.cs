@@ -1,0 +1,11 @@
+using Crux.Placement.Overlay;
+
+namespace Crux.Cli.Overlay;
+
+/// <summary>One update in the history of fulcrum.</summary>
+internal sealed record FulcrumPastUpdateJson(DateTimeOffset OrderedAt, string To, string Checksum, string State, string Reason)
+{
+    public static FulcrumPastUpdateJson Of(PastOverlay past) => new(
+        DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(past.Order?.SignedUnixMs ?? 0, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())),
+        OverlayText.InstanceOf(past.Order), past.Order?.Checksum ?? "", OverlayText.WordFor(past.Phase), past.Reason);
+}
