@@ -36,6 +36,9 @@ internal sealed class FulcrumHost : IDisposable
 
     public string StateDirectory { get; }
 
+    /// <summary>The executable of its next start.</summary>
+    public string Program { get; set; } = Programs.Fulcrum;
+
     public LabProcess Process => _process ?? throw new InvalidOperationException($"{Name} was never started.");
 
     /// <summary>Starts it, or starts it again with the same files.</summary>
@@ -46,7 +49,7 @@ internal sealed class FulcrumHost : IDisposable
 
     /// <summary>Starts it in another bloc or flock.</summary>
     public LabProcess StartIn(string bloc, string flock, string name, params IEnumerable<string> moreFlags) => _process = Host.Start(
-        $"fulcrum-{Name}", Programs.Fulcrum,
+        $"fulcrum-{Name}", Program,
         [
             "run", "--flock", flock, "--bloc", bloc, "--flock-file", FlockFile, "--name", name, "--state", StateDirectory, "--socket", Socket,
             .. moreFlags,
