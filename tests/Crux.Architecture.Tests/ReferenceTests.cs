@@ -17,7 +17,7 @@ public sealed class ReferenceTests
         ["Crux.Services"] = ["Crux.Machines", "Crux.Protos"],
         ["Crux.Node"] = ["Crux.Listening", "Crux.Services"],
         ["Crux.Store"] = ["Crux.Node"],
-        ["Crux.Pastiche"] = ["Crux.Node"],
+        ["Crux.Pastiche"] = ["Crux.Node", "Crux.Store"],
         ["Crux.Picket"] = ["Crux.Node", "Crux.Pastiche"],
         ["Crux.Khan"] = ["Crux.Abstractions"],
         ["Crux.Placement"] = ["Crux.Khan", "Crux.Pastiche", "Crux.Picket", "Crux.Store"],
