@@ -16,7 +16,7 @@ internal sealed class CoordinatorMachine
     {
         if (_turn.Node != rollout.Turn)
             _turn = (rollout.Turn, now);
-        if (rollout.Phase == OverlayPhase.Running && nodes.FirstOrDefault(node => node.Stage == NodeStage.Failed) is { } failed)
+        if (rollout.Phase is OverlayPhase.Running or OverlayPhase.Incomplete && nodes.FirstOrDefault(node => node.Stage == NodeStage.Failed) is { } failed)
             return new(new OverlayRollout(rollout) { Phase = OverlayPhase.Halted, HaltedBy = failed });
         if (rollout.Turn.Length > 0)
             return FollowTurn(rollout, nodes.FirstOrDefault(node => node.Id == rollout.Turn) ?? new NodeProgress { Id = rollout.Turn, Name = rollout.Turn }, quorums, now);
