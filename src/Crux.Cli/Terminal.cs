@@ -24,6 +24,12 @@ internal sealed record Terminal
     /// <summary>Ends when nobody reads <see cref="Out"/> any more.</summary>
     public Func<Task> ReaderLeaves { get; init; } = () => Task.Delay(Timeout.Infinite);
 
+    /// <summary>Opens standard input.</summary>
+    public Func<Stream> OpenInput { get; init; } = () => Stream.Null;
+
+    /// <summary>Whether standard input is a keyboard.</summary>
+    public bool IsTyped { get; init; }
+
     /// <summary>Reads an environment variable.</summary>
     public required Func<string, string?> Variable { get; init; }
 
@@ -39,6 +45,8 @@ internal sealed record Terminal
             IsWatched = !Console.IsErrorRedirected,
             Colours = screen && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR")) && Environment.GetEnvironmentVariable("TERM") is not ("dumb" or null),
             ReaderLeaves = OutputReader.LeaveAsync,
+            OpenInput = Console.OpenStandardInput,
+            IsTyped = !Console.IsInputRedirected,
             Variable = Environment.GetEnvironmentVariable,
         };
     }

@@ -10,10 +10,13 @@ internal static class SecretCommand
 {
     private const string DefaultName = "flock";
 
-    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("secret", "Creates or replaces the secret that a flock's machines share.")
+    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("secret", "Manages the secret that a flock's machines share, and the secrets of applications.")
     {
         CreateNew(terminal, options),
         SecretReplaceCommand.Create(terminal, options),
+        Manifests.SecretCommands.CreateSet(terminal, options),
+        Manifests.SecretCommands.CreateAllow(terminal, options),
+        Manifests.SecretCommands.CreateUnlock(terminal, options),
     };
 
     private static TaughtCommand CreateNew(Terminal terminal, GlobalOptions options)

@@ -1,5 +1,8 @@
 using System.CommandLine;
+using Crux.Node.Security;
+using Crux.Store.Wire;
 using Grpc.Core;
+using Command = System.CommandLine.Command;
 
 namespace Crux.Cli.Info;
 
@@ -18,6 +21,31 @@ internal static class InfoCommand
     };
 
     public static Argument<string> KeyArgument() => UnsetVariable.Refuse(new Argument<string>("KEY") { Description = "The key, such as shop/motd" });
+
+    public static Task<Reply> ListAllAsync(this Store.Wire.Info.InfoClient info, string prefix, CallOptions call) => MergeAsync(info.List(new KeyRequest { Key = prefix }, call));
+
+    /// <summary>Reads a reply that comes in parts.</summary>
+    public static async Task<Reply> MergeAsync(AsyncServerStreamingCall<Reply> call)
+    {
+        using (call)
+        {
+            var whole = new Reply();
+            await foreach (var part in call.ResponseStream.ReadAllAsync())
+                whole.MergeFrom(part);
+            return whole;
+        }
+    }
+
+    /// <exception cref="Failure">The key is not the flock's root key.</exception>
+    public static async Task<OperatorKey> ReadRootKeyAsync(NodeConnection node, string path, CancellationToken cancellationToken)
+    {
+        var root = (await node.GetAuthorityAsync(cancellationToken)).Reply.OperatorKey;
+        var key = OperatorOrders.Read(path);
+        if (root.Span.SequenceEqual(key.PublicKey))
+            return key;
+        key.Dispose();
+        throw new Failure(ExitCode.Refused, $"This needs the flock's root key, and {path} is another key. Give the NAME.operator file that 'crux secret new' made.");
+    }
 
     /// <summary>Makes <paramref name="action"/> the command's work, with a connection to the node.</summary>
     public static Command Asking(

@@ -1,11 +1,18 @@
 using System.Text.Json.Serialization;
+using Crux.Cli.Manifests;
 
 namespace Crux.Cli.Info;
 
-/// <summary>The JSON of <c>crux info</c>.</summary>
+/// <summary>The JSON of <c>crux info</c>, and of manifests and secrets.</summary>
 [JsonSerializable(typeof(InfoEntryJson))]
 [JsonSerializable(typeof(InfoChangeJson))]
 [JsonSerializable(typeof(InfoListJson))]
 [JsonSerializable(typeof(InfoOutcomeJson))]
 [JsonSerializable(typeof(InfoStatusJson))]
+[JsonSerializable(typeof(ManifestChangeJson))]
+[JsonSerializable(typeof(ManifestHistoryJson))]
+[JsonSerializable(typeof(ManifestListJson))]
+[JsonSerializable(typeof(SettingJson))]
+[JsonSerializable(typeof(SettingOriginJson))]
+[JsonSerializable(typeof(UnlockJson))]
 internal sealed partial class InfoJson : JsonSerializerContext;

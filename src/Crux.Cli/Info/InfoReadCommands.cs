@@ -45,10 +45,7 @@ internal static class InfoReadCommands
         command.Add(prefix);
         return command.Asking(terminal, options, async (run, info, call) =>
         {
-            using var parts = info.List(new KeyRequest { Key = run.Parsed.GetValue(prefix) ?? "" }, call);
-            var listing = new Reply();
-            await foreach (var part in parts.ResponseStream.ReadAllAsync(call.CancellationToken))
-                listing.MergeFrom(part);
+            var listing = await info.ListAllAsync(run.Parsed.GetValue(prefix) ?? "", call);
             run.Answer(() => new InfoListJson(listing.Revision, [.. listing.Items.Select(InfoEntryJson.Of)]), screen => Print(listing, screen));
             return ExitCode.Ok;
         });

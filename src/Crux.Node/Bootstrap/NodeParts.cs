@@ -103,7 +103,7 @@ internal sealed class NodeParts : IAsyncDisposable
             doors.Local,
             places.Local,
             operators,
-            new OperatorGate(_operators, options.SocketRole, options.SocketGroupRole, loggers, Systems.OperatorServices),
+            new OperatorGate(_operators, options.SocketRole, options.SocketGroupRole, loggers, Systems.OperatorServices, Systems.ProcessServices),
             clock.Time,
             loggers,
             services => Systems.AddServices(services)

@@ -12,7 +12,9 @@ namespace Crux.Node.Security;
 /// Stands before everything that the local server serves: an operator's call needs its role, and a connection from a distance reaches
 /// an operator's calls alone, whatever else is served there.
 /// </summary>
-internal sealed class OperatorGate(OperatorBoard board, OperatorRole rootRole, OperatorRole groupRole, ILoggerFactory loggers, IEnumerable<ServiceDescriptor>? systemServices = null)
+internal sealed class OperatorGate(
+    OperatorBoard board, OperatorRole rootRole, OperatorRole groupRole, ILoggerFactory loggers, IEnumerable<ServiceDescriptor>? systemServices = null,
+    IEnumerable<ServiceDescriptor>? processServices = null)
 {
     /// <summary>The one call of the reeve's that <c>crux</c> makes.</summary>
     private const string Lookup = "/crux.v1.Reeve/Find";
@@ -22,6 +24,7 @@ internal sealed class OperatorGate(OperatorBoard board, OperatorRole rootRole, O
 
     private readonly OperatorReporter _reporter = new(loggers);
     private readonly Dictionary<string, OperatorRole> _systemRoles = VerbRoles.Of(systemServices ?? []);
+    private readonly HashSet<string> _processMethods = [.. VerbRoles.Of(processServices ?? []).Keys];
 
     /// <summary>Passes a call on, or answers it with why not.</summary>
     public Task InvokeAsync(HttpContext context, RequestDelegate next)
@@ -35,7 +38,7 @@ internal sealed class OperatorGate(OperatorBoard board, OperatorRole rootRole, O
             _ => _systemRoles.TryGetValue(path.TrimEnd('/'), out var listed) ? listed : VerbRoles.For(path),
         };
         // A service that is mapped but has no roles must not be open to everybody.
-        if (needed is null && !VerbRoles.IsForProcesses(path))
+        if (needed is null && !VerbRoles.IsForProcesses(path) && !_processMethods.Contains(path))
         {
             BareAnswer.Refuse(context, StatusCode.Unimplemented, "This node has no such method.");
             return Task.CompletedTask;

@@ -43,6 +43,9 @@ public sealed class OperatorKey : IDisposable
     /// <summary>A certificate around the key, for connections to nodes: who holds the key is who the operator is.</summary>
     public X509Certificate2 Certify() => PinnedCertificate.Create(_key, "crux operator");
 
+    /// <summary>This key for ECDH, to decrypt what was encrypted for its public half. The caller disposes it.</summary>
+    public ECDiffieHellman ForAgreement() => ECDiffieHellman.Create(_key.ExportParameters(includePrivateParameters: true));
+
     /// <summary>A new key.</summary>
     public static OperatorKey Create() => new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
 

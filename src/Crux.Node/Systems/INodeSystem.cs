@@ -1,4 +1,5 @@
 using Crux.Node.Bootstrap;
+using Crux.Services.Operator;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
@@ -15,8 +16,14 @@ public interface INodeSystem
     /// </summary>
     IReadOnlyList<ServiceDescriptor> OperatorServices => [];
 
+    /// <summary>The services of <see cref="MapOperatorServices"/> that are for local processes. They need no role, so they must check the caller's name.</summary>
+    IReadOnlyList<ServiceDescriptor> ProcessServices => [];
+
     /// <summary>What <c>crux status</c> should warn about now. Each sentence names the next command to run.</summary>
     IEnumerable<string> Warnings => [];
+
+    /// <summary>Its findings for <c>crux doctor</c>, within three seconds.</summary>
+    Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<Finding>>([]);
 
     /// <summary>Registers what its gRPC services need. Called once for each of the node's two servers.</summary>
     void AddServices(IServiceCollection services)

@@ -29,6 +29,8 @@ internal sealed class RunningSystems : IStatusWarnings, IAsyncDisposable
 
     public IEnumerable<ServiceDescriptor> OperatorServices => _context.Systems.SelectMany(system => system.OperatorServices);
 
+    public IEnumerable<ServiceDescriptor> ProcessServices => _context.Systems.SelectMany(system => system.ProcessServices);
+
     public IEnumerable<string> Warnings => _context.Systems.SelectMany(system => system.Warnings);
 
     /// <summary>One boot step for each entry.</summary>
@@ -50,6 +52,9 @@ internal sealed class RunningSystems : IStatusWarnings, IAsyncDisposable
     public void MapOperatorServices(IEndpointRouteBuilder routes) => _context.Systems.ForEach(system => system.MapOperatorServices(routes));
 
     public void MapPeerServices(IEndpointRouteBuilder routes) => _context.Systems.ForEach(system => system.MapPeerServices(routes));
+
+    public async Task<IEnumerable<Finding>> ExamineAsync(CancellationToken cancellationToken) =>
+        (await Task.WhenAll(_context.Systems.Select(system => system.ExamineAsync(cancellationToken)))).SelectMany(findings => findings);
 
     public async Task StopAsync()
     {

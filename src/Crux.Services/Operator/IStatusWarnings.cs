@@ -5,4 +5,7 @@ public interface IStatusWarnings
 {
     /// <summary>The warnings that hold now.</summary>
     IEnumerable<string> Warnings { get; }
+
+    /// <summary>The findings of those parts for <c>crux doctor</c>.</summary>
+    Task<IEnumerable<Finding>> ExamineAsync(CancellationToken cancellationToken);
 }

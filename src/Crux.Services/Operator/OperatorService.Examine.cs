@@ -22,6 +22,7 @@ internal sealed partial class OperatorService
         // Side by side: one after the other they may take longer than crux waits.
         var lines = isMember ? orders.TestLinesAsync(null, context.CancellationToken) : Task.FromResult<IReadOnlyList<LineReport>>([]);
         var paths = isMember && calls is not null ? calls.TestSomeAsync(view, context.CancellationToken) : Task.FromResult<IEnumerable<Finding?>>([]);
+        var ofSystems = isMember && systems is not null ? systems.ExamineAsync(context.CancellationToken) : Task.FromResult<IEnumerable<Finding>>([]);
         var slow = await AtDesk(Task.WhenAll(WhyUnservedAsync(unserving, view.Size, context), isMember ? heldUp.FindAsync(held, view, context.CancellationToken) : Task.FromResult<Finding?>(null)));
         var ofLines = isMember ? LossyLines.OfSelf(await AtDesk(lines), standing, view).ToList() : [];
         return Tell(
@@ -40,6 +41,7 @@ internal sealed partial class OperatorService
             Slowness.OfQueue(ofLate),
             StrayDatagrams.OfAnybody(ofLate, standing, view),
             .. ofLines.Where(finding => !finding.IsTrouble),
+            .. await ofSystems,
         ]);
     }
 

@@ -1,0 +1,8 @@
+namespace Crux.Cli.Manifests.Formats;
+
+/// <summary>A file of settings can't be read.</summary>
+/// <param name="problem">A clause without a full stop.</param>
+internal sealed class SettingsException(long line, string problem) : Exception($"line {line}: {problem.TrimEnd('.')}")
+{
+    public static SettingsException Duplicate(string key, long line, long first) => new(line, $"the key '{key}' is already on line {first}; keep one of them");
+}

@@ -1,0 +1,4 @@
+namespace Crux.Cli.Manifests;
+
+/// <summary>The answer of <c>crux manifest history</c>.</summary>
+internal sealed record ManifestHistoryJson(string App, IReadOnlyList<ManifestVersionJson> Versions);

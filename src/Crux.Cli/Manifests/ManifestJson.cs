@@ -1,0 +1,13 @@
+using Crux.Cli.Text;
+using Crux.Store.Manifests;
+
+namespace Crux.Cli.Manifests;
+
+/// <summary>A manifest, with only the names of its secrets.</summary>
+internal sealed record ManifestJson(
+    string App, long Version, string ChangedAt, IReadOnlyDictionary<string, string> Values, IReadOnlyList<string> Secrets, IReadOnlyList<string> AllowedNodes)
+{
+    public static ManifestJson Of(Manifest manifest) => new(
+        manifest.App, manifest.Version, Words.At(manifest.ChangedUnixMs), new OrderedDictionary<string, string>(manifest.Values.OrderBy(pair => pair.Key, NaturalOrder.Instance)),
+        [.. manifest.Secrets.Keys.Order(NaturalOrder.Instance)], manifest.AllowedNodes);
+}

@@ -1,0 +1,4 @@
+namespace Crux.Cli.Manifests;
+
+/// <summary>The answer of <c>crux manifest list</c>.</summary>
+internal sealed record ManifestListJson(IReadOnlyList<ManifestJson> Manifests);

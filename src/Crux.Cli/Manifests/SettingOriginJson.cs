@@ -1,0 +1,4 @@
+namespace Crux.Cli.Manifests;
+
+/// <summary>The answer of <c>crux manifest explain</c>.</summary>
+internal sealed record SettingOriginJson(string App, string Key, long Version, string? Value, bool Secret, IReadOnlyList<ProcessLayerJson> Processes);

@@ -1,0 +1,4 @@
+namespace Crux.Cli.Manifests;
+
+/// <summary>How many secrets are stored, earlier versions included, and how many of their keys were recovered.</summary>
+internal sealed record UnlockJson(int Stored, int Unlocked);

@@ -1,0 +1,17 @@
+namespace Crux.Store.Manifests;
+
+/// <summary>The keys of manifests and secrets in group info.</summary>
+public static class ManifestKeys
+{
+    /// <summary>Followed by an application's name; the value is its current <see cref="Manifest"/>.</summary>
+    public const string Current = "crux/manifests/";
+
+    /// <summary>The encrypted secrets of all applications.</summary>
+    public const string Secrets = "crux/secrets/";
+
+    /// <summary>Followed by a version; the value is that manifest. The current one is among them.</summary>
+    public static string HistoryOf(string app) => $"crux/manifest-history/{app}/";
+
+    /// <summary>Followed by a reference; the value is the encrypted secret.</summary>
+    public static string SecretsOf(string app) => $"{Secrets}{app}/";
+}

@@ -1,0 +1,63 @@
+using Crux.Node.Systems;
+using Crux.Store.Secrets;
+using Crux.Store.Wire;
+
+namespace Crux.Store.Manifests;
+
+/// <summary>Writes manifests to group info, and deletes the versions and secrets that drop out of their history.</summary>
+internal sealed class ManifestStore(NodeContext node, IGroupInfo info, KeyHolderDriver holder)
+{
+    /// <summary>Deletes in one transaction, within etcd's default limit. The next transaction deletes the rest.</summary>
+    private const int MaxDeletes = 100;
+
+    /// <summary>Does not succeed if the manifest has changed since the operator read it.</summary>
+    public async Task<ManifestOutcome> CommitAsync(ManifestChange change, CancellationToken cancellationToken)
+    {
+        if (!Manifest.TryRead(change.Document.Memory, out var manifest))
+            throw Refused("it is malformed");
+        var app = manifest.App;
+        if (manifest.FindProblem(app, node.Facts.FlockId, node.Operators.RoleOf) is { } problem)
+            throw Refused($"{problem}. See 'crux operator list'");
+        var (history, secrets) = await ListAsync(app, cancellationToken);
+        var (raw, historyKey) = (manifest.Raw.ToArray(), $"{ManifestKeys.HistoryOf(app)}{manifest.Version:D10}");
+        List<InfoWrite> writes = [new(ManifestKeys.Current + app, raw), new(historyKey, raw)];
+        if (change.Secret is { } secret)
+        {
+            var reference = SecretCodec.ReferenceOf(secret);
+            if (!manifest.Secrets.Values.Contains(reference) || SecretCodec.Open(app, reference, secret) is null)
+                throw Refused("its new secret does not belong to it");
+            await holder.DepositAsync(new SecretKeys { Keys = { secret.Key } }, cancellationToken);
+            writes.Add(new(ManifestKeys.SecretsOf(app) + reference, secret.Envelope.ToByteArray()));
+        }
+        var earlier = history.Where(entry => string.CompareOrdinal(entry.Key, historyKey) < 0).TakeLast(ManifestRules.KeptVersions - 1).ToList();
+        var used = earlier.SelectMany(entry => Manifest.TryRead(entry.Value, out var old) ? old.Secrets.Values : []).Concat(manifest.Secrets.Values);
+        var kept = used.Select(reference => ManifestKeys.SecretsOf(app) + reference).Concat(earlier.Select(entry => entry.Key)).Append(historyKey);
+        writes.AddRange(history.Concat(secrets).Select(entry => entry.Key).Except(kept).Take(MaxDeletes).Select(key => new InfoWrite(key, null)));
+        var outcome = await info.CommitAsync(new([new(ManifestKeys.Current + app, change.BaseRevision)], writes), cancellationToken);
+        return new ManifestOutcome { Succeeded = outcome.Succeeded, Revision = outcome.Revision };
+    }
+
+    /// <summary>Deletes a manifest with its history and secrets. Does not succeed if there is none.</summary>
+    public async Task<ManifestOutcome> DeleteAsync(string app, CancellationToken cancellationToken)
+    {
+        if (!NameRules.Holds(app))
+            throw Refused($"its name needs {NameRules.InWords}");
+        var result = new ManifestOutcome();
+        while (true)
+        {
+            var current = await info.GetAsync(ManifestKeys.Current + app, cancellationToken);
+            var (history, secrets) = await ListAsync(app, cancellationToken);
+            List<InfoWrite> deletes = [.. history.Concat(secrets).Prepend(current).OfType<InfoEntry>().Take(MaxDeletes).Select(entry => new InfoWrite(entry.Key, null))];
+            // A manifest that was set after the first delete stays.
+            if (deletes.Count == 0 || (result.Succeeded && current is not null))
+                return result;
+            var outcome = await info.CommitAsync(new([new(ManifestKeys.Current + app, current?.Revision ?? 0)], deletes), cancellationToken);
+            (result.Succeeded, result.Revision) = (result.Succeeded || outcome.Succeeded, outcome.Revision);
+        }
+    }
+
+    private static GroupInfoException Refused(string why) => new(InfoFault.Refused, $"The manifest is refused: {why}.");
+
+    private async Task<(IReadOnlyList<InfoEntry> History, IReadOnlyList<InfoEntry> Secrets)> ListAsync(string app, CancellationToken cancellationToken) =>
+        ((await info.ListAsync(ManifestKeys.HistoryOf(app), cancellationToken)).Entries, (await info.ListAsync(ManifestKeys.SecretsOf(app), cancellationToken)).Entries);
+}

@@ -1,0 +1,77 @@
+using Crux.Node.Systems;
+using Crux.Services.Operator;
+using Crux.Store.Secrets;
+using Crux.Store.Wire;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
+
+namespace Crux.Store.Manifests;
+
+/// <summary>Manifests and secrets on one node. It needs group info.</summary>
+public sealed class ManifestSystem : INodeSystem
+{
+    /// <summary>Wires the parts.</summary>
+    public ManifestSystem(NodeContext context)
+    {
+        var (info, peers) = (context.Get<IGroupInfo>(), new ManifestPeers(context));
+        Holder = new KeyHolderDriver(context, info, peers);
+        Delivery = new SecretDelivery(context, info, peers, Holder);
+        Store = new ManifestStore(context, info, Holder);
+        Mirror = new ManifestMirror(info, context.Clock);
+        Readers = new SettingsReaders(context, peers);
+    }
+
+    /// <summary>Whether an application is placed on a node, which then gets its secrets. Called on the flock's leader, from any thread. Default: nothing is placed.</summary>
+    public Func<NodeId, string, bool> RunsApplication { get => Delivery.RunsApplication; set => Delivery.RunsApplication = value; }
+
+    /// <inheritdoc/>
+    public IReadOnlyList<ServiceDescriptor> OperatorServices => [ManifestAdmin.Descriptor];
+
+    /// <inheritdoc/>
+    public IReadOnlyList<ServiceDescriptor> ProcessServices => [Protos.Apps.Settings.Descriptor];
+
+    /// <inheritdoc/>
+    public IEnumerable<string> Warnings => Holder.Problem is { } problem ? [problem] : [];
+
+    internal KeyHolderDriver Holder { get; }
+
+    internal SecretDelivery Delivery { get; }
+
+    internal ManifestStore Store { get; }
+
+    internal ManifestMirror Mirror { get; }
+
+    internal SettingsReaders Readers { get; }
+
+    /// <summary>The texts of some secrets of a manifest whose signature the caller has checked. It asks the leader once, unless this node has read them before.</summary>
+    /// <exception cref="SecretException">One of them does not exist or can't be read now.</exception>
+    public Task<IReadOnlyDictionary<string, string>> ReadSecretsAsync(Manifest manifest, IEnumerable<string> names, CancellationToken cancellationToken) =>
+        Delivery.ReadAsync(manifest, names, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<Finding>>([.. Warnings.Select(warning => InfoFindings.Trouble("secrets-locked", warning))]);
+
+    /// <inheritdoc/>
+    public void AddServices(IServiceCollection services) => services.AddSingleton(this);
+
+    /// <inheritdoc/>
+    public void MapOperatorServices(IEndpointRouteBuilder routes)
+    {
+        routes.MapGrpcService<ManifestAdminService>();
+        routes.MapGrpcService<SettingsService>();
+    }
+
+    /// <inheritdoc/>
+    public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<ManifestPeerService>();
+
+    /// <inheritdoc/>
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        Task[] loops = [Holder.RunAsync(stopping), Mirror.RunAsync(stopping)];
+        var first = await Task.WhenAny(loops);
+        await (stopping.IsCancellationRequested ? Task.WhenAll(loops) : first);
+    }
+}
