@@ -93,6 +93,7 @@ internal sealed class NodeParts : IAsyncDisposable
             Orders = _desk,
             Operators = _operators,
             Heartbeater = Heartbeater,
+            Reeve = Reeve,
             Events = events,
             Clock = clock,
             Loggers = loggers,

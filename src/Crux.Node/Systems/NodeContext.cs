@@ -1,6 +1,7 @@
 using Crux.Services;
 using Crux.Services.Health;
 using Crux.Services.Operator;
+using Crux.Services.Reeve;
 using Microsoft.Extensions.Logging;
 
 namespace Crux.Node.Systems;
@@ -32,6 +33,9 @@ public sealed class NodeContext
 
     /// <summary>Registers this node's services.</summary>
     public required HeartbeaterDriver Heartbeater { get; init; }
+
+    /// <summary>This node's part of the registry.</summary>
+    public required ReeveDriver Reeve { get; init; }
 
     /// <summary>The events that <c>crux watch</c> shows.</summary>
     public required OperatorEvents Events { get; init; }
