@@ -1,3 +1,5 @@
+using Crux.Machines.Registry;
+
 namespace Crux.Picket;
 
 /// <summary>Starts, watches and stops the instances of this node. Instances outlive the daemon.</summary>
@@ -22,6 +24,9 @@ public interface IPicket
     /// <summary>Lets an exclusive instance run until an instant of the node's clock. Its processes are dead by then, even if the daemon is not there to see to it.</summary>
     /// <exception cref="InstanceRefusedException">The launcher can't be reached; try again.</exception>
     Task ExtendLeaseAsync(string id, Instant until, CancellationToken cancellationToken);
+
+    /// <summary>Says which calls the instances get, from now on and from their first registration. The newest instance comes first.</summary>
+    void Stage(IReadOnlyList<(string Instance, Staging Staging)> stages);
 
     /// <summary>An instance's standard output and error, in chunks that end at line ends where possible. Empty for an unknown id.</summary>
     /// <param name="tailLines">How many of the lines written so far to begin with.</param>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Crux.Machines.Registry;
 using Crux.Node.Bootstrap;
 using Crux.Node.Systems;
 using Crux.Picket.Checks;
@@ -24,6 +25,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     private readonly LauncherLink _launcher;
     private readonly StatusBoard _board;
     private readonly Registrar _registrar;
+    private readonly StageDriver _stages;
     private readonly SemaphoreSlim _starts = new(MaxStarts);
 
     // A lease may arrive before or during the start of its instance.
@@ -40,6 +42,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         var reporter = new PicketReporter(context.Loggers.CreateLogger("Crux.Picket"));
         _launcher = new LauncherLink(context.Options, context.Clock.Time, reporter);
         _board = new StatusBoard(new Checker(_launcher, context.Facts.Address.ToIPAddress(), context.Clock.Time), reporter);
+        _stages = new StageDriver(context.Heartbeater);
         _registrar = new Registrar(context.Heartbeater, context.Clock.Time, reporter);
     }
 
@@ -53,7 +56,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     public async Task RunAsync(CancellationToken stopping)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        Task[] loops = [_launcher.RunAsync(Apply, ending.Token), FollowVerdictsAsync(ending.Token), RegisterAsync(ending.Token)];
+        Task[] loops = [_launcher.RunAsync(Apply, ending.Token), FollowVerdictsAsync(ending.Token), RegisterAsync(ending.Token), _stages.RunAsync(ending.Token)];
         var first = await Task.WhenAny([.. loops, _board.Completion]);
         await ending.CancelAsync();
         await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -140,6 +143,9 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     }
 
     /// <inheritdoc/>
+    public void Stage(IReadOnlyList<(string Instance, Staging Staging)> stages) => _stages.Apply(stages);
+
+    /// <inheritdoc/>
     public void Dispose() => _board.Dispose();
 
     private static async Task SendArtifactAsync(LauncherCall call, string? path, CancellationToken cancellationToken)
@@ -223,6 +229,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
             _context.InstanceUsers.Revoke(user);
         _users = users;
         _warnings = [.. snapshot.Instances.Any(view => view.State.Phase != InstancePhase.Stopped) ? snapshot.Warnings : [], .. ShareSocket(snapshot.Group)];
+        _stages.Apply(snapshot);
         _board.Apply(snapshot);
         if (users.Count > 0)
             _hasInstances.TrySetResult();

@@ -9,6 +9,9 @@ namespace Crux.Client.Connect;
 /// <param name="NextPin">SHA-256 of the key that it will show next, hexadecimal; empty where none is planned.</param>
 internal sealed record Offering(string Id, string Instance, string NetId, NodeId Node, NetAddress Address, string Pin, int Tier, string NextPin = "")
 {
+    /// <summary>The fraction of all calls that it gets while an update has it on trial; 0 otherwise.</summary>
+    public double Share { get; init; }
+
     /// <summary>Where it is found, whatever key it shows.</summary>
     public string Place => $"{Id} {Address}";
 
@@ -30,6 +33,9 @@ internal sealed record Offering(string Id, string Instance, string NetId, NodeId
             || !NetAddress.TryParse(entry.Address, out var address))
             return null;
         var node = NodeId.Read(entry.NodeId.Span);
-        return new($"{node}/{entry.InstanceId}", entry.Instance, entry.NetId, node, address, Convert.ToHexString(entry.KeyHash.Span), offer.Tier, Convert.ToHexString(entry.NextKeyHash.Span));
+        return new($"{node}/{entry.InstanceId}", entry.Instance, entry.NetId, node, address, Convert.ToHexString(entry.KeyHash.Span), offer.Tier, Convert.ToHexString(entry.NextKeyHash.Span))
+        {
+            Share = offer.Share,
+        };
     }
 }

@@ -10,12 +10,15 @@ namespace Crux.Client.Hosting;
 /// <param name="link">The way to the node.</param>
 /// <param name="ready">No beat goes out before: who is registered is called, and shows a key then that its node has signed.</param>
 /// <param name="reporter">What the node says of it goes there.</param>
-internal sealed class BeatDriver(ReeveLink link, Task ready, ServiceReporter reporter)
+/// <param name="calls">Sent with each beat, and between beats while the node asks for it.</param>
+internal sealed class BeatDriver(ReeveLink link, Task ready, ServiceReporter reporter, CallOutcomes calls)
 {
     private const string NoAnswerYet = "the node has not answered yet";
 
     /// <summary>After this time, a missing first answer counts as a problem.</summary>
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan CallsPeriod = TimeSpan.FromMilliseconds(200);
 
     private readonly long _start = link.Time.GetTimestamp();
     private readonly Lock _lock = new();
@@ -27,6 +30,7 @@ internal sealed class BeatDriver(ReeveLink link, Task ready, ServiceReporter rep
     private string? _problem = NoAnswerYet;
     // The node answers, and refuses some of the points: it is still told when the others leave.
     private bool _isRefused;
+    private volatile TaskCompletionSource _callsWanted = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Why the points are not registered; null while they are.</summary>
     public string? Problem
@@ -121,11 +125,13 @@ internal sealed class BeatDriver(ReeveLink link, Task ready, ServiceReporter rep
     private async Task TellAsync(IClientStreamWriter<BeatRequest> beats, Task answers, CancellationToken stop)
     {
         var sent = 0;
+        var callsDue = WhenCallsAreDueAsync(stop);
         while (true)
         {
             var (beat, version, changed) = Newest();
             if (beat is not null && version != sent)
             {
+                beat.Calls = calls.Totals;
                 await beats.WriteAsync(beat, stop);
                 ServiceTelemetry.CountBeat();
                 sent = version;
@@ -137,12 +143,24 @@ internal sealed class BeatDriver(ReeveLink link, Task ready, ServiceReporter rep
                     await Task.Delay(Timeout.InfiniteTimeSpan, stop);
                 }
             }
-            if (await Task.WhenAny(answers, changed) == answers)
+            if (callsDue.IsCompleted)
+            {
+                await callsDue;
+                callsDue = WhenCallsAreDueAsync(stop);
+                await beats.WriteAsync(new BeatRequest { Calls = calls.Totals }, stop);
+            }
+            if (await Task.WhenAny(answers, changed, callsDue) == answers)
             {
                 await answers;
                 throw new IOException("the reeve ended its answer");
             }
         }
+    }
+
+    private async Task WhenCallsAreDueAsync(CancellationToken stop)
+    {
+        await (_callsWanted = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        await Task.Delay(CallsPeriod, link.Time, stop);
     }
 
     private async Task ReadAsync(IAsyncStreamReader<BeatReply> answers, CancellationToken stop)
@@ -157,6 +175,8 @@ internal sealed class BeatDriver(ReeveLink link, Task ready, ServiceReporter rep
                 reporter.Refused(string.Join("; ", answer.Refused));
                 continue;
             }
+            if (answer.WantsCalls)
+                _callsWanted.TrySetResult();
             string instances;
             lock (_lock)
             {

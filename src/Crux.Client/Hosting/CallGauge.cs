@@ -8,6 +8,8 @@ internal sealed class CallGauge(TimeProvider time)
 
     public TimeProvider Time => time;
 
+    public CallOutcomes Outcomes { get; } = new();
+
     public int InFlight => Volatile.Read(ref _inFlight);
 
     /// <summary>Time since the last call ended; zero while one is being served.</summary>

@@ -21,10 +21,10 @@ internal sealed class PointRun : IAsyncDisposable
     private bool _isDraining;
 
     public PointRun(
-        NetAddress address, string instanceId, CruxProcess process, ServedKeys keys, CruxServiceOptions options, ServiceReporter reporter, CancellationToken stop)
+        NetAddress address, string instanceId, CruxProcess process, ServedKeys keys, CallOutcomes calls, CruxServiceOptions options, ServiceReporter reporter, CancellationToken stop)
     {
         (_address, _instanceId, _process, _keys, _options) = (address, instanceId, process, keys, options);
-        _beats = new BeatDriver(process.Link, keys.Answered, reporter);
+        _beats = new BeatDriver(process.Link, keys.Answered, reporter, calls);
         _stop = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var token = _stop.Token;
         keys.Announced += Announce;

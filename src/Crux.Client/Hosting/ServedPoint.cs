@@ -38,6 +38,8 @@ internal sealed class ServedPoint : IServicePoint
 
     public PinnedListener Listener { get; }
 
+    public CallOutcomes Outcomes => _calls.Outcomes;
+
     public ServingState State { get; }
 
     public static async Task<ServedPoint> StartAsync<TService>(

@@ -157,7 +157,7 @@ internal sealed class ServiceNetwork(
 
     private PointRun RunOf(ServedPoint point) => _runs.GetOrAdd(point.Address, address =>
     {
-        var run = new PointRun(address, $"{_instanceId}-{address.Port}", process, point.Listener.Keys, options, _reporter, _stop.Token);
+        var run = new PointRun(address, $"{_instanceId}-{address.Port}", process, point.Listener.Keys, point.Outcomes, options, _reporter, _stop.Token);
         if (quit.IsCancellationRequested)
             run.BeginDrain();
         return run;

@@ -44,6 +44,7 @@ internal static class ServicePipeline
         app.Use(next => context => context.Features.Get<PeerConnection>() is { } peer
             ? gate.ServeAsync(context, peer, methods.Find(context), next)
             : next(context));
+        app.Use(next => context => context.Features.Get<PeerConnection>() is null || IsAside(context.Request.Path) ? next(context) : gauge.Outcomes.CountAsync(next, context));
         var state = app.ApplicationServices.GetRequiredService<ServingState>();
         app.Use(next => context => context.Features.Get<PeerConnection>() is not null && context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is { } grpc
             ? ServeGrpcAsync(next, context, grpc.Method.Type, state)

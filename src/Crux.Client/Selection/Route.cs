@@ -30,6 +30,7 @@ internal sealed class Route : IAsyncDisposable
     private readonly List<Endpoint> _leaving = [];
     private readonly Vigils<Endpoint> _vigils;
     private readonly Detour _detour;
+    private readonly TrialSplit _trials = new();
     private readonly long _start;
     private readonly int _seed = Random.Shared.Next();
     private ImmutableArray<Offering> _offers = [];
@@ -87,7 +88,7 @@ internal sealed class Route : IAsyncDisposable
         if (note.Failed.Count > 0 && _ready is { Length: > 0 } best && Array.TrueForAll(best, note.HasTried)
             && await _detour.PickAsync(note, cancellationToken) is { } elsewhere)
             return elsewhere;
-        if (Pick.Of(_ready, note) is { } picked)
+        if ((_trials.TryPick(note) ?? Pick.Of(_ready, note)) is { } picked)
             return picked;
         var start = _time.GetTimestamp();
         note.Waiting = Explain(note);
@@ -236,6 +237,8 @@ internal sealed class Route : IAsyncDisposable
             .Select(pair => new Candidate(pair.Key, pair.Value.Tier, HashCode.Combine(_seed, pair.Value.Id), InUse(pair.Key, pair.Value, standing)?.State))
             .ToList();
         var wanted = TierChoice.Choose(candidates, Options.MaxConnections, _detour.Tiers, out var active);
+        // Only once another instance is ready, or a canary that connects first would get every call.
+        wanted = [.. wanted.Union(_trials.Choose(active < 0 ? [] : candidates, offered, Options.MaxConnections))];
         foreach (var key in wanted)
         {
             var mayWait = !turn.IsUrgent && standing.ContainsKey(offered[key].Place);
@@ -254,6 +257,7 @@ internal sealed class Route : IAsyncDisposable
             ready = [.. _endpoints.Values.Where(endpoint => CanBeCalled(endpoint) && (offered.Count > 0 || _isGraceful || endpoint.HasSurvived))];
         LetGo(key => keep.Contains(key), ready, retired, silent, gone);
         Use(ready);
+        _trials.Use(key => InUse(key, offered[key], standing) is { } trial && CanBeCalled(trial) ? trial : null);
         var best = offered.Values.MinBy(offer => offer.Tier)?.Instance;
         _detour.Show(
             [.. open.Select(each => each.Endpoint).Where(endpoint => endpoint.Offering.Instance == best && (endpoint.State != EndpointState.Ready || CanBeCalled(endpoint)))],

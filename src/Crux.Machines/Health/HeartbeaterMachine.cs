@@ -17,6 +17,7 @@ public sealed class HeartbeaterMachine(LocalNode self, HealthOptions options)
     private readonly SortedSet<(long Due, long Ordinal)> _agenda = [];
     private readonly SortedDictionary<long, Point> _byOrdinal = [];
     private LocalNode _self = self;
+    private Func<ServiceEntry, Staging?> _stagingOf = _ => null;
     private long _ordinals;
 
     /// <summary>The sequence of the newest verdict; 0 before the first.</summary>
@@ -33,6 +34,9 @@ public sealed class HeartbeaterMachine(LocalNode self, HealthOptions options)
 
     /// <summary>The points that are alive, in the order of their registration; true at <see cref="Sequence"/>.</summary>
     public IEnumerable<ServiceEntry> Entries => _byOrdinal.Values.Select(point => point.Entry);
+
+    /// <summary>The points whose process has reported its calls.</summary>
+    public IEnumerable<(ServiceEntry Entry, CallTotals Calls)> Calls => _byOrdinal.Values.Where(point => point.Calls is not null).Select(point => (point.Entry, point.Calls!));
 
     /// <summary>
     /// Takes a beat of the process behind <paramref name="process"/>. A point that the beat leaves out is not renewed, and no more:
@@ -63,8 +67,28 @@ public sealed class HeartbeaterMachine(LocalNode self, HealthOptions options)
             else if (!named.Add(entry.InstanceId))
                 outbox.Refuse($"{entry.Instance} was not registered: another point of the same beat has its instance id. Give each an id of its own.");
             else
-                Take(now, process, own, entry, outbox);
+                Take(now, process, own, Staged(entry), outbox);
         }
+    }
+
+    /// <summary>Labels the present and all later entries as <paramref name="stagingOf"/> says; null leaves an entry as it is.</summary>
+    public void Stage(Func<ServiceEntry, Staging?> stagingOf, HealthOutbox outbox)
+    {
+        _stagingOf = stagingOf;
+        foreach (var point in _byOrdinal.Values)
+        {
+            if (Staged(point.Entry) is var entry && entry != point.Entry)
+                Raise(VerdictKind.Changed, point.Entry = entry, $"its stage is {Staging.Of(entry)?.Stage}", outbox);
+        }
+    }
+
+    /// <summary>Takes a process's call totals, and returns whether an update is waiting for them.</summary>
+    public bool NoteCalls(LocalProcess process, CallTotals calls)
+    {
+        if (_processes.GetValueOrDefault(process)?.Values.FirstOrDefault() is not { } point)
+            return false;
+        point.Calls = calls;
+        return Staging.Of(point.Entry)?.Stage is TrafficStage.Staged or TrafficStage.Trial;
     }
 
     /// <summary>The process said goodbye: its points have left.</summary>
@@ -137,6 +161,8 @@ public sealed class HeartbeaterMachine(LocalNode self, HealthOptions options)
             Drop(point, VerdictKind.Failed, reason, outbox);
         }
     }
+
+    private ServiceEntry Staged(ServiceEntry entry) => _stagingOf(entry)?.ApplyTo(entry) ?? entry;
 
     private void Take(Instant now, LocalProcess process, SortedDictionary<long, Point> own, ServiceEntry entry, HealthOutbox outbox)
     {
@@ -231,6 +257,7 @@ public sealed class HeartbeaterMachine(LocalNode self, HealthOptions options)
         public ServiceEntry Entry { get; set; } = entry;
         public LocalProcess? Process { get; set; }
         public uint? User { get; set; }
+        public CallTotals? Calls { get; set; }
         public Instant Due { get; set; }
     }
 }

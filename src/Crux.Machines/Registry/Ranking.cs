@@ -5,11 +5,11 @@ namespace Crux.Machines.Registry;
 /// <summary>
 /// The order in which instances are offered to one node: serving before degraded, then the highest version, then the nearest.
 /// What is unhealthy, drains, or runs on a node that can't be reached is left out, with a reason; a draining instance is
-/// still offered where nothing else is left.
+/// still offered where nothing else is left. Placed instances also have a <see cref="TrafficStage"/>.
 /// </summary>
 public static class Ranking
 {
-    private const int Serving = 0, Degraded = 1, Draining = 2;
+    private const int Serving = 0, Degraded = 1, Trial = 2, Draining = 3, Staged = 4;
 
     /// <summary>Orders <paramref name="candidates"/>, which all fit one selector. Equal input gives equal output, in whatever order it comes.</summary>
     /// <param name="candidates">Entries of one api.</param>
@@ -23,11 +23,11 @@ public static class Ranking
         foreach (var entry in candidates)
         {
             var member = view.Find(entry.Node);
-            var candidate = new Candidate(entry, member?.Rack ?? "", Place(entry.Node, member, view.Self, rack));
+            var candidate = new Candidate(entry, member?.Rack ?? "", Place(entry.Node, member, view.Self, rack), Staging.Of(entry)?.Stage);
             candidate.Reason = ReasonToLeaveOut(entry, member);
             if (candidate.Reason.Length > 0)
                 leftOut.Add(candidate);
-            else if (entry.Status == ServiceStatus.Draining)
+            else if (candidate.StatusClass >= Draining)
                 draining.Add(candidate);
             else
                 standing.Add(candidate);
@@ -35,7 +35,7 @@ public static class Ranking
         if (standing.Count > 0)
         {
             foreach (var candidate in draining)
-                candidate.Reason = "draining: it takes nobody new while others serve";
+                candidate.Reason = candidate.StatusClass == Staged ? "staged: its update gives it no calls yet" : "draining: it takes nobody new while others serve";
             leftOut.AddRange(draining);
         }
         return new RankedOffers(Offer(standing.Count > 0 ? standing : draining), List(leftOut));
@@ -46,8 +46,12 @@ public static class Ranking
         if (candidates.Count == 0)
             return [];
         SetVersionRanks(candidates);
-        candidates.Sort();
         var newest = candidates.Find(candidate => candidate.VersionRank == 0)!.Entry.Instance.Version;
+        // Otherwise the first wave of an update would get all calls.
+        var active = candidates.FindAll(candidate => candidate.Stage == TrafficStage.Active);
+        var best = active.Select(candidate => candidate.VersionRank).DefaultIfEmpty().Min();
+        active.ForEach(candidate => candidate.VersionRank = best);
+        candidates.Sort();
         var offers = ImmutableArray.CreateBuilder<RankedOffer>(candidates.Count);
         var tier = 0;
         for (var i = 0; i < candidates.Count; i++)
@@ -106,11 +110,14 @@ public static class Ranking
             Proximity.SameRack => "same rack",
             _ => "elsewhere",
         };
-        var version = candidate.VersionRank == 0 ? "newest version" : $"version {candidate.Entry.Instance.Version}, older than {newest}";
+        var version = candidate.Stage == TrafficStage.Active && candidate.Entry.Instance.Version != newest ? "active version"
+            : candidate.VersionRank == 0 ? "newest version" : $"version {candidate.Entry.Instance.Version}, older than {newest}";
         return candidate.StatusClass switch
         {
             Serving => $"{version}, {place}",
             Degraded => $"{version}, {place}; {Because("degraded", candidate.Entry)}; offered after what serves",
+            Trial => $"{version}, {place}; on trial, so it gets only its share of calls",
+            Staged => $"{version}, {place}; staged, and nothing else is left",
             _ => $"{version}, {place}; draining, and nothing else is left",
         };
     }
@@ -118,16 +125,20 @@ public static class Ranking
     private static string Because(string status, ServiceEntry entry) =>
         entry.StatusReason.Length == 0 ? status : $"{status}: {entry.StatusReason}";
 
-    private sealed class Candidate(ServiceEntry entry, string rack, Proximity proximity) : IComparable<Candidate>
+    private sealed class Candidate(ServiceEntry entry, string rack, Proximity proximity, TrafficStage? stage) : IComparable<Candidate>
     {
         public ServiceEntry Entry => entry;
         public string Rack => rack;
         public Proximity Proximity => proximity;
         public string Reason { get; set; } = "";
         public int VersionRank { get; set; }
+        public TrafficStage? Stage => stage;
 
         public int StatusClass => entry.Status switch
         {
+            _ when Stage == TrafficStage.Staged => Staged,
+            _ when Stage == TrafficStage.Retiring => Draining,
+            ServiceStatus.Serving or ServiceStatus.Degraded when Stage == TrafficStage.Trial => Trial,
             ServiceStatus.Serving => Serving,
             ServiceStatus.Degraded => Degraded,
             _ => Draining,

@@ -56,6 +56,9 @@ public sealed class ReeveMachine
     /// <summary>The apis that are followed.</summary>
     public ImmutableArray<string> FollowedApis => _interests.Apis;
 
+    /// <summary>The known entries of one api.</summary>
+    public IReadOnlyCollection<ServiceEntry> KnownOf(string api) => _cache.Of(api);
+
     /// <summary>Whether it follows the whole registry, since its node may be the next to lead.</summary>
     public bool IsStandby => _standby.IsOn;
 

@@ -5,6 +5,9 @@ internal static class RegistryId
 {
     public static string Of(uint user, int run) => $"{user:x8}.{run}";
 
+    /// <summary>Whether an entry belongs to any run of an instance, whoever registered it.</summary>
+    public static bool IsOfUser(string entryId, uint user) => entryId.Contains($"{user:x8}.", StringComparison.Ordinal);
+
     /// <summary>The run that a registry entry belongs to. The library appends a dash and the instance name where a process has several entries.</summary>
     public static string RunOf(string entryId) => entryId.Split('-', 2)[0];
 }

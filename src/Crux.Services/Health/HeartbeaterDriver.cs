@@ -87,6 +87,17 @@ public sealed class HeartbeaterDriver : IAsyncDisposable
             cancellationToken);
     }
 
+    /// <summary>See <see cref="HeartbeaterMachine.Stage"/>.</summary>
+    public ValueTask StageAsync(Func<ServiceEntry, Staging?> stagingOf, CancellationToken cancellationToken) =>
+        _loop.PostAsync(now => Step(now, () => _machine.Stage(stagingOf, _outbox)), cancellationToken);
+
+    /// <summary>See <see cref="HeartbeaterMachine.NoteCalls"/>.</summary>
+    public Task<bool> NoteCallsAsync(LocalProcess process, CallTotals calls, CancellationToken cancellationToken) =>
+        _loop.AskAsync(_ => _machine.NoteCalls(process, calls), cancellationToken);
+
+    /// <summary>See <see cref="HeartbeaterMachine.Calls"/>.</summary>
+    public Task<List<(ServiceEntry Entry, CallTotals Calls)>> ListCallsAsync(CancellationToken cancellationToken) => _loop.AskAsync(_ => _machine.Calls.ToList(), cancellationToken);
+
     /// <summary>The process leaves on purpose.</summary>
     public ValueTask GoodbyeAsync(LocalProcess process, CancellationToken cancellationToken) =>
         _loop.PostAsync(now => Step(now, () => _machine.Goodbye(now, process, _outbox)), cancellationToken);

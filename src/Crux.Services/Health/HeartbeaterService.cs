@@ -25,7 +25,8 @@ internal sealed class HeartbeaterService(HeartbeaterDriver driver, ILocalNames n
                 var foreign = sent.Where(_ => sent.Count <= driver.MaxPoints).Select(point => point.Instance).Distinct().ToDictionary(name => name, name => names.FindProblem(context, name)?.TrimEnd('.'), StringComparer.Ordinal);
                 var points = sent.Where(point => foreign.GetValueOrDefault(point.Instance) is null).Select(HealthShape.Read).ToList();
                 var refused = request.Goodbye ? [] : await driver.BeatAsync(process, points, life.Token);
-                await responseStream.WriteAsync(new BeatReply { Node = EntryShape.ToProto(driver.Self), Refused = { refused, foreign.Values.OfType<string>().Distinct() } }, life.Token);
+                var wantsCalls = request.Calls is { } calls && await driver.NoteCallsAsync(process, new(calls.Finished, calls.Failed, calls.Open), life.Token);
+                await responseStream.WriteAsync(new BeatReply { WantsCalls = wantsCalls, Node = EntryShape.ToProto(driver.Self), Refused = { refused, foreign.Values.OfType<string>().Distinct() } }, life.Token);
             }
         }
         catch (OperationCanceledException) when (life.IsOver)

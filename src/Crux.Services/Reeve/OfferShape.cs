@@ -34,5 +34,6 @@ internal static class OfferShape
         Proximity = (Protos.Proximity)offer.Proximity,
         Reason = offer.Reason,
         Rack = offer.Rack,
+        Share = Staging.Of(offer.Entry)?.Share ?? 0,
     };
 }

@@ -118,6 +118,10 @@ public sealed class ReeveDriver : IAsyncDisposable
     public Task<IReadOnlyList<ServiceEntry>> ListKnownAsync(CancellationToken cancellationToken) =>
         _loop.AskAsync<IReadOnlyList<ServiceEntry>>(_ => [.. _machine.Known], cancellationToken);
 
+    /// <summary>The entries from which this node answers its clients about an api; null if none of them asks for it.</summary>
+    public Task<IReadOnlyList<ServiceEntry>?> ListFollowedAsync(string api, CancellationToken cancellationToken) =>
+        _loop.AskAsync<IReadOnlyList<ServiceEntry>?>(_ => _machine.FollowedApis.Contains(api) ? [.. _machine.KnownOf(api)] : null, cancellationToken);
+
     /// <summary>Hands all that this node knows of the registry to its own steward, which begins to lead.</summary>
     public Task<Inheritance?> InheritAsync(CancellationToken cancellationToken) => _loop.AskAsync(
         now => Step(now, () => _machine.Inherit(_outbox)), cancellationToken);

@@ -17,6 +17,16 @@ public sealed class RankingTests
     }
 
     [Fact]
+    public void Placed_instances_rank_by_their_stage_and_not_by_their_version()
+    {
+        static ServiceEntry Placed(int node, string instance, TrafficStage stage) => new Staging(instance, stage).ApplyTo(Group.Entry(node, instance, instance));
+        ServiceEntry[] reserve = [Placed(1, "ntp2_5", TrafficStage.Staged), Placed(1, "ntp2_1", TrafficStage.Retiring)];
+        ServiceEntry[] all = [.. reserve, Placed(1, "ntp2_4", TrafficStage.Trial), Placed(3, "ntp2_3", TrafficStage.Active), Placed(2, "ntp2_2", TrafficStage.Active)];
+        Assert.Equal(["0 ntp2_2", "1 ntp2_3", "2 ntp2_4"], Ranking.Rank(all, _view).Offered.Select(offer => $"{offer.Tier} {offer.Entry.Instance}"));
+        Assert.Equal(["0 ntp2_1", "1 ntp2_5"], Ranking.Rank(reserve, _view).Offered.Select(offer => $"{offer.Tier} {offer.Entry.Instance}"));
+    }
+
+    [Fact]
     public void Among_equals_the_same_node_comes_first_then_the_same_rack()
     {
         AssertRanked(
