@@ -10,11 +10,11 @@ internal static partial class CommandGroups
 
     private static readonly (string Title, string[] Commands)[] Groups =
     [
-        ("Run programs", ["run", "publish", "plan", "apply", "delete", "restart", "rebalance", "khan"]),
+        ("Run programs", ["run", "publish", "plan", "apply", "update", "delete", "restart", "rebalance", "khan"]),
         ("Inspect programs", ["ps", "logs", "why", "whatif", "lists", "muster", "services", "lookup", "health"]),
         ("Set up and secure a flock", ["secret", "flock", "node", "operator", "trust", "key", "audit"]),
         ("Inspect and troubleshoot a flock", ["status", "doctor", "members", "leader", "boot", "watch", "log"]),
-        ("Store data", ["info", "files"]),
+        ("Store data", ["manifest", "info", "files"]),
         ("Tools", ["sim", "completion"]),
     ];
 

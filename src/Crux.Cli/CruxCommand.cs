@@ -18,7 +18,7 @@ internal static class CruxCommand
         var root = Build(terminal, options);
         // The arguments of these commands are users' text, in which @word is not the name of a response file.
         var parsed = root.Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
-        if (arguments.Any(argument => argument.StartsWith('@')) && PathOf(parsed).Split(' ')[0] is not ("info" or "run"))
+        if (arguments.Any(argument => argument.StartsWith('@')) && PathOf(parsed).Split(' ')[0] is not ("info" or "manifest" or "run"))
             parsed = root.Parse(arguments);
         var configuration = new InvocationConfiguration
         {
@@ -60,10 +60,12 @@ internal static class CruxCommand
             AuditCommand.Create(terminal, options),
             TrustCommand.Create(terminal, options),
             Info.InfoCommand.Create(terminal, options),
+            Manifests.ManifestCommand.Create(terminal, options),
             SecretCommand.Create(terminal, options),
             Placement.RunCommand.Create(terminal, options),
             Placement.PreviewCommands.CreatePlan(terminal, options),
             Placement.ApplyCommand.Create(terminal, options),
+            Placement.UpdateCommand.Create(terminal, options),
             Placement.ListsCommand.Create(terminal, options),
             Placement.ChangeCommands.CreateDelete(terminal, options),
             Placement.PsCommand.Create(terminal, options),

@@ -10,10 +10,12 @@ public static class BuiltInSystems
     public static IReadOnlyList<SystemEntry> List { get; } =
     [
         new("info", context => new GroupInfoSystem(context)),
+        new("manifests", context => new Store.Manifests.ManifestSystem(context)),
         new("pastiche", context => new Pastiche.PasticheSystem(context)),
         new("muster", context => new Muster.MusterSystem(context)),
         new("picket", context => new Picket.PicketSystem(context)),
-        new("dean", context => new Dean.DeanSystem(context)),
-        new("lists", context => new Proctor.ProctorSystem(context)),
+        new("dean", Dean.DeanSystem.Create),
+        new("lists", Proctor.ProctorSystem.Create),
+        new(Overlay.OverlaySystem.Name, context => new Overlay.OverlaySystem(context)),
     ];
 }

@@ -55,6 +55,7 @@ public static class InstanceStates
         Address = inventory.Address,
         State = Of(report),
         Status = report.Status,
+        Stage = Assignments.StageOf(report.Traffic).ToString().ToLowerInvariant(),
     };
 
     internal static bool Matches(StateRequest request, InstanceState instance) =>

@@ -1,11 +1,22 @@
+using Crux.Khan.Model;
 using Crux.Khan.Planning;
 
 namespace Crux.Khan.Tests;
 
 public sealed class ParserPropertyTests
 {
+    private const string Sample = ParserTests.Everything + """
+
+        run shop4 x(manifest.copies + 1) where zone in manifest.zones or not cores < manifest.cores {
+          env A = "${manifest.a:b} ${secret.c}"
+          update canary 1 for 2m, 25%, all
+          deadline 5m
+          follow
+        }
+        """;
+
     private static readonly string[] Pieces =
-        [.. ParserTests.Everything.Split(' '), "\n", "\"", "\\", "${", "$${", "{", "}", "(", ")", "#", "\u001b", "\ud800", "99999999999", "1e9", "-", "x", "%"];
+        [.. Sample.Split(' '), "\n", "\"", "\\", "${", "$${", "{", "}", "(", ")", "#", "\u001b", "\ud800", "99999999999", "1e9", "-", "x", "%"];
 
     [Theory]
     [InlineData(1)]
@@ -16,7 +27,7 @@ public sealed class ParserPropertyTests
         var (accepted, refused) = (0, 0);
         for (var round = 0; round < 2_000; round++)
         {
-            var text = ParserTests.Everything;
+            var text = Sample;
             for (var edits = random.Next(1, 4); edits > 0; edits--)
             {
                 var at = random.Next(text.Length);
@@ -33,7 +44,7 @@ public sealed class ParserPropertyTests
             var formatted = KhanFormatter.Format(text);
             Assert.Equal(formatted, KhanFormatter.Format(formatted));
             Assert.Equal(list.Services.SelectMany(it => it.Lines), KhanList.Read(formatted).Services.SelectMany(it => it.Lines));
-            Assert.Equal(list.Services.Count, Planner.Plan(new PlanInput(list.Services, PlannerTests.Nodes(3), [])).Count);
+            Assert.Equal(list.Services.Count, Planner.Plan(new PlanInput([.. list.Services.Select(it => new ManifestBinder(it, new Dictionary<string, string>()).BindPlacement())], PlannerTests.Nodes(3), [])).Count);
         }
         Assert.True(accepted > 50 && refused > 50, $"{accepted} accepted, {refused} refused");
     }

@@ -41,10 +41,10 @@ public sealed class DeanTests : IDisposable
     public void A_share_of_a_lower_epoch_or_generation_is_refused()
     {
         var list = SimulatedFlock.Sign(Web);
-        var share = Empty.Take(Offer(2, 5, list), SimulatedFlock.FindProblem)!;
-        Assert.Null(share.Take(Offer(1, 9, list), SimulatedFlock.FindProblem));
-        Assert.Null(share.Take(Offer(2, 4, list), SimulatedFlock.FindProblem));
-        Assert.Single(share.Take(Offer(3, 1, list), SimulatedFlock.FindProblem)!.Stored.Assignments);
+        var share = Empty.Take(Offer(2, 5, list), SimulatedFlock.Signatures)!;
+        Assert.Null(share.Take(Offer(1, 9, list), SimulatedFlock.Signatures));
+        Assert.Null(share.Take(Offer(2, 4, list), SimulatedFlock.Signatures));
+        Assert.Single(share.Take(Offer(3, 1, list), SimulatedFlock.Signatures)!.Stored.Assignments);
     }
 
     [Fact]
@@ -57,8 +57,8 @@ public sealed class DeanTests : IDisposable
             var list = round % 3 == 0 ? signed[..random.Next(signed.Length)] : [.. signed];
             if (round % 3 != 0)
                 list[random.Next(list.Length)] ^= (byte)random.Next(1, 256);
-            var digest = AppliedList.Read(list).Services is [var altered] ? altered.Digest : null;
-            var share = Empty.Take(Offer(1, 1, list, digest), SimulatedFlock.FindProblem)!;
+            var digest = new Document(list).List.Services is [var altered] ? altered.Digest : null;
+            var share = Empty.Take(Offer(1, 1, list, digest), SimulatedFlock.Signatures)!;
             Assert.Equal((0, 1), (share.Stored.Assignments.Count, share.Refused.Count));
         }
     }
@@ -66,7 +66,7 @@ public sealed class DeanTests : IDisposable
     [Fact]
     public void A_share_is_read_back_and_a_damaged_one_stops_nothing()
     {
-        var (store, share) = (new ShareStore(_folder), Empty.Take(Offer(1, 1, SimulatedFlock.Sign(Web)), SimulatedFlock.FindProblem)!);
+        var (store, share) = (new ShareStore(_folder), Empty.Take(Offer(1, 1, SimulatedFlock.Sign(Web)), SimulatedFlock.Signatures)!);
         Assert.Null(store.Write(share.Stored));
         Assert.Equal(share.Stored, store.Read(out _));
         File.AppendAllText(Path.Combine(_folder, "dean", "share"), "x");
@@ -83,7 +83,7 @@ public sealed class DeanTests : IDisposable
     public void A_share_that_can_not_be_written_takes_no_new_instance()
     {
         File.WriteAllText(Path.Combine(_folder, "dean"), "in the way");
-        var share = Empty.Take(Offer(1, 1, SimulatedFlock.Sign(Web)), SimulatedFlock.FindProblem)!;
+        var share = Empty.Take(Offer(1, 1, SimulatedFlock.Sign(Web)), SimulatedFlock.Signatures)!;
         share = share.RefuseNew(Empty, new ShareStore(_folder).Write(share.Stored)!);
         Assert.Empty(share.Stored.Assignments);
         Assert.Contains("can't be written", Assert.Single(share.Refused).Reason);

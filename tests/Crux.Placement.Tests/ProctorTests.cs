@@ -119,7 +119,7 @@ public sealed class ProctorTests
         Assert.Equal(("n1 n2 n3 n4", true), (flock.Where("web1"), flock.Proctor.IsBalanced));
         var before = flock.Pids("web1");
         flock.Apply(Web.Replace("/web", "/web2"));
-        flock.Run(20);
+        flock.RunUntil("done");
         Assert.Empty(before.Intersect(flock.Pids("web1")));
     }
 
@@ -133,10 +133,11 @@ public sealed class ProctorTests
         flock.Invariant = () => Assert.Equal(pids, flock.Pids("web1"));
         flock.Apply($"run web1 x4 {{\n{block}\n}}");
         flock.Run(30);
-        Assert.Equal(0, flock.State.Services[0].Ready);
+        Assert.NotEmpty(flock.Rollout.Summary.Reason + flock.State.Services[0].RefusedChange);
         flock.Apply(Web);
         flock.Run(5);
         Assert.Equal((4, 4), (flock.State.Services[0].Ready, flock.State.Instances.Count));
+        Assert.Equal(("done", ""), (flock.Rollout.State, flock.State.Services[0].RefusedChange));
     }
 
     [Fact]
@@ -160,7 +161,7 @@ public sealed class ProctorTests
             Assert.Distinct(flock.Running("proxy1").Select(it => it.Node));
         };
         flock.Apply(Proxy.Replace("/proxy", "/proxy2"));
-        flock.Run(30);
+        flock.Run(60);
         Assert.Equal(4, flock.Pids("proxy1").Except(before).Count());
     }
 
@@ -250,7 +251,7 @@ public sealed class ProctorTests
         flock.Write(IntentKeys.Lists + "shop", SimulatedFlock.Sign(Web.Replace("/web", "/miner"), stranger));
         flock.Run(30);
         Assert.Equal(pids, flock.Pids("web1"));
-        Assert.Contains("belongs to no operator", flock.State.Services[0].Refusal);
+        Assert.Contains("belongs to no operator", flock.Rollout.Summary.Reason);
     }
 
     [Fact]

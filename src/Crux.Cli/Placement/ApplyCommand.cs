@@ -32,7 +32,10 @@ internal static class ApplyCommand
         var body = await file.ResolveAsync(client, keyPath, cancellationToken);
         var document = SignedDocument.Sign(key, ListFormat.Kind, $"{flock.Bloc}/{flock.Flock}", body.ToByteArray());
         var reply = await client.Calls.ApplyAsync(new ApplyRequest { Document = ByteString.CopyFrom(document) }, client.Options(cancellationToken));
+        var (watched, rollouts) = (new StateRequest { List = file.Name }, new RolloutWait(isRevertWanted: false));
+        if (!waits)
+            await Waiting.DemandTakenAsync(client, reply, watched, cancellationToken);
         var done = reply.Changed ? $"Applied the list '{file.Name}', with {PlacementText.Count(file.List.Services.Count, "service")}." : $"The list '{file.Name}' is unchanged.";
-        return await waiting.FinishAsync(client, reply, done, waits, new StateRequest { List = file.Name }, state => WaitVerdict.OfServices(state, file.List.Services.Count), cancellationToken);
+        return await waiting.FinishAsync(client, reply, done, waits, watched, state => rollouts.OfList(state, file.List.Services.Count), cancellationToken);
     }
 }

@@ -49,7 +49,7 @@ internal sealed record ListFile(string Path, string Name, string Text)
             var wanted = service.Instance?.ToString() ?? service.Name;
             if (await FindAsync(client.Node, keyPath, wanted, cancellationToken) is { } record && record.Api == service.Name)
             {
-                body.Artifacts.Add(new ListArtifact { Instance = record.Instance, Checksum = record.Checksum, Exec = record.Exec, Function = record.Function, SelfRegistering = record.SelfRegistering });
+                body.Artifacts.Add(ListFormat.ArtifactOf(record));
                 continue;
             }
             errors.Add(new KhanError(service.Line, service.Column, wanted.Length, $"Nothing is published as '{wanted}'.", service.Program.Executable is null

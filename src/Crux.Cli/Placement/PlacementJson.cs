@@ -11,4 +11,5 @@ namespace Crux.Cli.Placement;
 [JsonSerializable(typeof(LogLineJson))]
 [JsonSerializable(typeof(PlanJson))]
 [JsonSerializable(typeof(PsJson))]
+[JsonSerializable(typeof(UpdatesJson))]
 internal sealed partial class PlacementJson : JsonSerializerContext;

@@ -50,6 +50,7 @@ internal static class PlacementText
     private static string Note(InstanceState instance) => instance switch
     {
         { State: InstanceStates.Unknown } => "its node is away",
+        { State: InstanceStates.Serving, Stage: "trial" } => "on trial",
         { State: InstanceStates.Serving } => instance.Outdated ? "to be replaced or stopped" : "",
         { Status.Reason.Length: > 0 } => instance.Status.Reason,
         _ => instance.Status.LastExit,

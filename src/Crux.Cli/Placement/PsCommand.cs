@@ -40,6 +40,9 @@ internal static class PsCommand
         run.Warn(state.Unavailable.Length > 0 ? $"Only this node's instances are shown. {state.Unavailable}" : state.Holding);
         foreach (var service in state.Services)
         {
+            run.Warn(RolloutText.Refusal(service) ?? "");
+            if (service.Rollout?.Summary.Phase is RolloutPhase.Reverting or RolloutPhase.Reverted)
+                run.Warn($"The last update of {service.Name} was reverted. See 'crux update status {service.Name}'.");
             if (service.Unplaced > 0)
                 run.Warn($"No node can take {service.Unplaced} of the {PlacementText.Count(service.Wanted, "instance")} of {service.Name}. See 'crux why {service.Name}'.");
             else if (service.WaitsFor.Length > 0)

@@ -15,6 +15,14 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
     /// <summary>Whether the problem may pass by itself within seconds, as when a node is still connecting.</summary>
     public bool MayPass { get; init; }
 
+    /// <summary>The services whose rollout is shown.</summary>
+    public IReadOnlyList<ServiceState> Rollouts { get; init; } = [];
+
+    /// <summary>Whether proctor ends the wait in time, so that only a limit from the operator applies.</summary>
+    public bool HasOwnDeadline { get; init; }
+
+    public bool ShowsInstances { get; init; } = true;
+
     /// <summary>Done when each service has all its instances ready, and everything that they replace has exited.</summary>
     /// <param name="expected">How many services the state must have.</param>
     public static WaitVerdict OfServices(PlacementState state, int expected)

@@ -19,7 +19,7 @@ internal sealed class Waiting(string until)
 
     private readonly Option<TimeSpan?> _limit = new("--wait-timeout")
     {
-        Description = "Stop waiting after this long without progress; implies --wait. Default: 2m",
+        Description = "Stop waiting after this long without progress; implies --wait. Default: 2m, or an update's deadline",
         HelpName = "TIME",
         CustomParser = result =>
         {
@@ -37,6 +37,22 @@ internal sealed class Waiting(string until)
 
     public bool IsAsked(CommandRun run) => run.Parsed.GetValue(_wait) || run.Parsed.GetValue(_limit) is not null;
 
+    /// <summary>The limit without progress; null if the command does not wait.</summary>
+    public TimeSpan? LimitOf(CommandRun run) => IsAsked(run) ? run.Parsed.GetValue(_limit) ?? DefaultLimit : null;
+
+    /// <summary>Gives proctor a moment to look at a change, and ends the command if it refuses it.</summary>
+    public static async Task DemandTakenAsync(PlacementClient client, IntentReply reply, StateRequest watched, CancellationToken cancellationToken)
+    {
+        for (var watch = Stopwatch.StartNew(); watch.Elapsed < Tolerance; await Task.Delay(LookPeriod / 3, cancellationToken))
+        {
+            var state = await LookAsync(client, watched, cancellationToken);
+            if (state.Revision >= reply.Revision && state.Services.Select(RolloutText.Refusal).FirstOrDefault(text => text is not null) is { } refusal)
+                throw new Failure(ExitCode.No, refusal);
+            if (state.Revision >= reply.Revision || (state.Unavailable + state.Holding).Length > 0)
+                return;
+        }
+    }
+
     /// <summary>Says what was changed, waits if <paramref name="waits"/>, and gives the answer.</summary>
     /// <param name="done">The sentence that says what was changed.</param>
     /// <param name="watched">The part of proctor's state that <paramref name="judge"/> needs.</param>
@@ -52,9 +68,11 @@ internal sealed class Waiting(string until)
         try
         {
             var (state, verdict) = await WaitAsync(client, reply.Revision, watched, judge, cancellationToken);
-            run.Answer(() => new ChangeJson(reply.Changed, reply.Revision, verdict.IsDone, InstanceJson.Of(state.Instances)), terminal =>
+            var rollouts = verdict.Rollouts.Zip(await Task.WhenAll(verdict.Rollouts.Select(service => RolloutText.ReadLastOutputAsync(client, service, cancellationToken)))).ToList();
+            run.Answer(() => new ChangeJson(reply.Changed, reply.Revision, verdict.IsDone, InstanceJson.Of(state.Instances)) { Updates = rollouts.ConvertAll(it => UpdateJson.Of(it.First, it.Second)) }, terminal =>
             {
-                if (state.Instances.Count > 0)
+                rollouts.ForEach(it => RolloutText.Write(terminal, it.First, it.Second));
+                if (state.Instances.Count > 0 && verdict.ShowsInstances)
                     PlacementText.WriteInstances(terminal, state.Instances);
                 if (verdict.Crashed is { } crashed)
                     PlacementText.WriteLastExit(terminal.Error, crashed);
@@ -67,13 +85,14 @@ internal sealed class Waiting(string until)
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
-            throw new Failure(ExitCode.Interrupted, "Only the waiting was interrupted; the change stands. Follow it with 'crux ps'.");
+            throw new Failure(ExitCode.Interrupted, "Only the waiting was interrupted; the change stands. Follow it with 'crux ps' or 'crux update status'.");
         }
     }
 
     private async Task<(PlacementState, WaitVerdict)> WaitAsync(PlacementClient client, long revision, StateRequest watched, Func<PlacementState, WaitVerdict> judge, CancellationToken cancellationToken)
     {
         using var progress = new ProgressLine(client.Run.Terminal);
+        using var ladders = new LiveLines(client.Run.Terminal);
         var limit = client.Run.Parsed.GetValue(_limit) ?? DefaultLimit;
         var (sinceProgress, sinceProblem, seen) = (Stopwatch.StartNew(), new Stopwatch(), new HashSet<string>());
         for (; ; await Task.Delay(LookPeriod, cancellationToken))
@@ -87,11 +106,14 @@ internal sealed class Waiting(string until)
                 sinceProblem.Start();
             if (verdict.IsDone || (verdict.Problem is not null && (!verdict.MayPass || sinceProblem.Elapsed > Tolerance)))
                 return (state, verdict);
-            if (seen.Add(verdict.Progress))
+            if (seen.Add(verdict.Progress) || (verdict.HasOwnDeadline && client.Run.Parsed.GetValue(_limit) is null))
                 sinceProgress.Restart();
             if (sinceProgress.Elapsed > limit)
                 return (state, verdict with { Problem = $"No progress for {SpanText.Brief(limit)}: {verdict.Progress}. {verdict.Problem ?? (obstacle.Length > 0 ? obstacle : WaitVerdict.Stall(state))}" });
-            progress.Show(verdict.Progress);
+            var showsLadders = ladders.IsPossible && verdict.HasOwnDeadline;
+            ladders.Show(showsLadders ? verdict.Rollouts.SelectMany(RolloutText.Ladder) : []);
+            if (!showsLadders)
+                progress.Show(string.Join("; ", verdict.Rollouts.Select(service => service.Rollout.WaitsFor).Where(text => text.Length > 0).Prepend(verdict.Progress)));
         }
     }
 

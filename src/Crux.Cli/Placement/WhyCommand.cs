@@ -26,6 +26,7 @@ internal static class WhyCommand
                     service.WaitsFor, service.Refusal, InstanceJson.Of(state.Instances)),
                 screen => Write(screen, state, service));
             run.Warn(state.Holding);
+            run.Warn(RolloutText.Refusal(service) ?? "");
             return ExitCode.Ok;
         }));
         return command;

@@ -12,6 +12,9 @@ public abstract record Count
     /// <summary>A percentage of the nodes that <c>where</c> allows, rounded up.</summary>
     public sealed record Percent(int Value) : Count;
 
+    /// <summary><c>manifest.KEY</c>. <see cref="ManifestBinder"/> replaces it before planning.</summary>
+    public sealed record Manifest(string Key) : Count;
+
     /// <summary><c>size(SET)</c>.</summary>
     public sealed record Size(NodeSet Set) : Count
     {

@@ -19,7 +19,11 @@ public abstract record NodeSet
     public sealed record NodesOf(string Service) : NodeSet;
 
     /// <summary>An attribute compared with a value, or with several for <c>in</c>.</summary>
-    public sealed record Comparison(string Key, string Operator, IReadOnlyList<string> Values) : NodeSet;
+    public sealed record Comparison(string Key, string Operator, IReadOnlyList<string> Values) : NodeSet
+    {
+        /// <summary>If set, <see cref="ManifestBinder"/> takes the values from this key.</summary>
+        public string? ManifestKey { get; init; }
+    }
 
     /// <summary><c>not SET</c>.</summary>
     public sealed record Complement(NodeSet Inner) : NodeSet

@@ -33,6 +33,9 @@ public sealed record ProgramSettings
     /// <summary>Whether two instances must never run at once.</summary>
     public bool IsExclusive { get; init; }
 
+    /// <summary>How a new version replaces the running one.</summary>
+    public UpdatePolicy Update { get; init; } = new();
+
     /// <summary>Whether the program is installed on the machines, so that nothing needs to be published.</summary>
     public bool IsInstalled => Executable is ['/', ..];
 

@@ -10,9 +10,9 @@ internal sealed class BlockParser(TokenReader tokens)
     private const long MinMemoryBytes = 4 << 20;
     private const string ExecExample = "exec \"/usr/bin/python3\" \"-m\" \"http.server\" \"${port.http}\"";
 
-    public static readonly string[] Settings = ["exec", "args", "port", "check", "env", "cpu", "memory", "restart", "stop", "exclusive"];
+    public static readonly string[] Settings = ["exec", "args", "port", "check", "env", "cpu", "memory", "restart", "stop", "exclusive", "update", "deadline", "follow"];
 
-    private static readonly string[] LaterSettings = ["image", "volume", "file", "uses", "on", "envoy", "retry", "update", "deadline", "follow"];
+    private static readonly string[] LaterSettings = ["image", "volume", "file", "uses", "on", "envoy", "retry"];
     private static readonly string[] CheckKinds = ["http", "tcp", "grpc", "exec"];
 
     private readonly ValueParser _values = new(tokens);
@@ -64,6 +64,9 @@ internal sealed class BlockParser(TokenReader tokens)
             "memory" => _program with { MemoryBytes = Memory() },
             "restart" => _program with { Restart = Restart() },
             "stop" => _program with { StopWithin = StopWithin() },
+            "update" => _program with { Update = _program.Update with { Steps = new UpdateParser(tokens).Read() } },
+            "deadline" => _program with { Update = _program.Update with { Deadline = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(1), "from 1s to 1d") } },
+            "follow" => _program with { Update = _program.Update with { Follows = true } },
             _ => _program with { IsExclusive = true },
         };
         if (!tokens.AtLineEnd && !tokens.Next.Is("}"))
@@ -139,7 +142,7 @@ internal sealed class BlockParser(TokenReader tokens)
         if (_program.Environment.Count == MaxVariables)
             throw new SyntaxException(name, $"A service has at most {MaxVariables} environment variables.", "Remove some.");
         tokens.Expect("=", Example);
-        return (name.Text, tokens.Next.Kind == TokenKind.Number ? new TemplateText([(tokens.Take().Text, false)]) : _values.Template("a value in quotes", Example));
+        return (name.Text, tokens.Next.Kind == TokenKind.Number ? new TemplateText([(tokens.Take().Text, false)]) : _values.Template("a value in quotes", Example, mayBeSecret: true));
     }
 
     private int Cpu()

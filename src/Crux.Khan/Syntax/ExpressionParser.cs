@@ -45,8 +45,7 @@ internal sealed class ExpressionParser(TokenReader tokens, NamedSets names)
             return InParentheses(() => Sum(depth + 1), CountExample);
         if (tokens.TryTake("size"))
             return new Count.Size(InParentheses(() => Set(depth + 1), CountExample));
-        RefuseManifest();
-        return new Count.Number(_values.Whole(0, KhanList.MaxCount, "a count", CountExample));
+        return TryTakeManifestKey() is { } key ? new Count.Manifest(key) : new Count.Number(_values.Whole(0, KhanList.MaxCount, "a count", CountExample));
     }
 
     private NodeSet Chain(string word, Func<NodeSet> read, Func<List<NodeSet>, NodeSet> combine)
@@ -82,13 +81,16 @@ internal sealed class ExpressionParser(TokenReader tokens, NamedSets names)
             return new NodeSet.NodesOf(InParentheses(() => _values.ServiceName("nodes(db3)").Api, "nodes(db3)"));
         if (tokens.Next.Kind is not (TokenKind.Word or TokenKind.String) || Reserved.Any(tokens.Next.Is))
             throw tokens.Unexpected("a set of nodes", SetExample);
-        RefuseManifest();
+        if (tokens.Next is var first && TryTakeManifestKey() is not null)
+            throw new SyntaxException(first, "A manifest value is not a set of nodes.", $"Compare an attribute with it: zone == {first.Text}, or zone in {first.Text}");
         var key = Attribute(SetExample);
         if (tokens.Next.Is("="))
             throw new SyntaxException(tokens.Next, "A single '=' does not compare.", "Write '=='.");
-        if (tokens.TryTake("in"))
-            return new NodeSet.Comparison(key, "in", Values());
-        return Comparisons.Any(tokens.Next.Is) ? Comparison(key, tokens.Take().Text) : new NodeSet.Named(key);
+        if (Comparisons.Append("in").FirstOrDefault(tokens.TryTake) is not { } comparison)
+            return new NodeSet.Named(key);
+        return TryTakeManifestKey() is { } manifestKey ? new NodeSet.Comparison(key, comparison, []) { ManifestKey = manifestKey }
+            : comparison == "in" ? new NodeSet.Comparison(key, comparison, Values())
+            : Comparison(key, comparison);
     }
 
     private NodeSet.Comparison Comparison(string key, string comparison)
@@ -113,7 +115,6 @@ internal sealed class ExpressionParser(TokenReader tokens, NamedSets names)
 
     private string Value()
     {
-        RefuseManifest();
         if (tokens.Next.Kind != TokenKind.Number)
             return _values.PlainString("a number or a string in quotes", "zone == \"a\"");
         var number = tokens.Take().Text;
@@ -128,11 +129,9 @@ internal sealed class ExpressionParser(TokenReader tokens, NamedSets names)
         return inner;
     }
 
-    private void RefuseManifest()
-    {
-        if (tokens.Next.Kind == TokenKind.Word && tokens.Next.Text.StartsWith("manifest.", StringComparison.Ordinal))
-            throw TokenReader.NotSupported(tokens.Next, "Reading a manifest");
-    }
+    private string? TryTakeManifestKey() => tokens.Next.Kind == TokenKind.Word && tokens.Next.Text.StartsWith(TemplateText.ManifestPrefix, StringComparison.Ordinal)
+        ? ValueParser.KeyOf(tokens.Next.Text, tokens.Take())
+        : null;
 
     private void CheckDepth(int depth)
     {

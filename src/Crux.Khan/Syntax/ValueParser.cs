@@ -10,7 +10,7 @@ internal sealed class ValueParser(TokenReader tokens)
     private const long MaxSizeBytes = 1L << 50;
 
     private static readonly string[] Variables = ["dir", "node.name", "node.address", "instance.index"];
-    private static readonly string[] LaterVariables = ["volume.", "manifest.", "secret."];
+    private static readonly string[] LaterVariables = ["volume."];
     private static readonly string[] TimeUnits = ["ms", "s", "m", "h", "d"];
 
     /// <summary>The ports that the strings read so far name, with their place.</summary>
@@ -84,7 +84,12 @@ internal sealed class ValueParser(TokenReader tokens)
         return texts;
     }
 
-    public TemplateText Template(string what, string example)
+    /// <summary>The KEY of <c>manifest.KEY</c> or <c>secret.KEY</c>.</summary>
+    public static string KeyOf(string variable, Token place) => variable.Split('.', 2)[1] is { Length: > 0 } key && key.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' or ':')
+        ? key
+        : throw new SyntaxException(place, $"{place.Quoted} names no valid key.", "Use letters, digits, '_', '-', '.' and ':' after the dot.");
+
+    public TemplateText Template(string what, string example, bool mayBeSecret = false)
     {
         var token = tokens.Expect(TokenKind.String, what, example);
         var parts = new List<(string Text, bool IsVariable)>();
@@ -100,7 +105,7 @@ internal sealed class ValueParser(TokenReader tokens)
             }
             else if (rest.StartsWith("${", StringComparison.Ordinal))
             {
-                var variable = Variable(token, at);
+                var variable = Variable(token, at, mayBeSecret);
                 parts.AddRange([(literal.ToString(), false), (variable, true)]);
                 literal.Clear();
                 at += variable.Length + 2;
@@ -114,21 +119,26 @@ internal sealed class ValueParser(TokenReader tokens)
         return new TemplateText(parts.FindAll(part => part.Text.Length > 0));
     }
 
-    private string Variable(Token token, int at)
+    private string Variable(Token token, int at, bool mayBeSecret)
     {
         var end = token.Text.IndexOf('}', at);
         if (end < 0)
             throw new SyntaxException(Part(token, at, 2), "This variable has no closing brace.", "End it with }, or write $${ for a literal ${.");
         var name = token.Text[(at + 2)..end];
         var place = Part(token, at, end - at + 1);
-        if (name.StartsWith("port.", StringComparison.Ordinal))
+        var isSecret = name.StartsWith(TemplateText.SecretPrefix, StringComparison.Ordinal);
+        if (isSecret && !mayBeSecret)
+            throw new SyntaxException(place, "A secret can't be used here: every user of a machine can read a command line.", $"Pass it in the environment: env PASSWORD = \"{place.Text}\"");
+        if (isSecret || name.StartsWith(TemplateText.ManifestPrefix, StringComparison.Ordinal))
+            _ = KeyOf(name, place);
+        else if (name.StartsWith("port.", StringComparison.Ordinal))
             PortUses.Add(Part(token, at + "${port.".Length, name.Length - "port.".Length));
         else if (LaterVariables.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)))
             throw TokenReader.NotSupported(place, place.Quoted);
         else if (!Variables.Contains(name))
             throw new SyntaxException(place, $"There is no variable {place.Quoted}.", Spelling.Closest(name, Variables) is { } meant
                 ? $"Did you mean '${{{meant}}}'?"
-                : $"The variables are port.NAME, {string.Join(", ", Variables)}. Write $${{ for a literal ${{.");
+                : $"The variables are port.NAME, manifest.KEY, secret.KEY, {string.Join(", ", Variables)}. Write $${{ for a literal ${{.");
         return name;
     }
 

@@ -1,22 +1,25 @@
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket;
+using Crux.Placement.Lists;
 using Crux.Placement.Proctor;
+using Crux.Store.Manifests;
 
 namespace Crux.Placement.Dean;
 
 /// <summary>Runs a <see cref="DeanMachine"/>: writes shares to disk, fetches artifacts, and calls picket.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class DeanDriver(DeanMachine machine, ShareStore store, NodeContext node, PlacementReporter reporter)
+internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup changed, NodeContext node, PlacementReporter reporter)
 {
     private readonly IPicket _picket = node.Get<IPicket>();
     private readonly IPastiche _pastiche = node.Get<IPastiche>();
+    private readonly RolloutWitness _witness = new(node, changed);
     private readonly Lock _gate = new();
     private readonly Wakeup _wakeup = new(node.Clock.Time);
     private readonly TaskCompletionSource _adopted = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Set whenever the report may have changed.</summary>
-    public Wakeup Changed { get; } = new(node.Clock.Time);
+    public Wakeup Changed => changed;
 
     /// <summary>Completes when picket has said what already runs. A report before that would tell proctor that nothing does.</summary>
     public Task Adopted => _adopted.Task;
@@ -24,19 +27,30 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, NodeCont
     /// <summary>Why the share is not on disk; null if it is.</summary>
     public string? DiskProblem { get; private set; }
 
-    public Task RunAsync(CancellationToken cancellationToken) => Loops.UntilFirstEndsAsync(cancellationToken, FollowPicketAsync, StepAsync);
+    public Task RunAsync(CancellationToken cancellationToken)
+    {
+        // At once, because adopted processes are registering again.
+        Update(() => _witness.Take(machine.Duties));
+        return Loops.UntilFirstEndsAsync(cancellationToken, FollowPicketAsync, StepAsync, _witness.RunAsync);
+    }
+
+    public List<string> ListNeeded()
+    {
+        lock (_gate)
+            return [.. machine.Needed];
+    }
 
     public DeanReport Report(NodeInventory inventory)
     {
         lock (_gate)
-            return new DeanReport { Inventory = inventory, Epoch = machine.Share?.Stored.Epoch ?? 0, Instances = { machine.Report() } };
+            return _witness.AddTo(new DeanReport { Inventory = inventory, Epoch = machine.Share?.Stored.Epoch ?? 0, Instances = { machine.Report() } });
     }
 
     /// <summary>Takes proctor's share; false if it is older than the node's. One caller at a time.</summary>
     public bool Take(Share offer)
     {
         var before = machine.Share ?? new DeanShare(new StoredShare(), []);
-        if (before.Take(offer, list => list.FindProblem(node.Facts.FlockId, node.Operators.RoleOf)) is not { } share)
+        if (before.Take(offer, Signatures.Of(node)) is not { } share)
             return false;
         DiskProblem = store.Write(share.Stored);
         if (DiskProblem is not null)
@@ -44,6 +58,7 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, NodeCont
         foreach (var refusal in share.Refused.DistinctBy(it => (it.Assignment.Service, it.Reason)))
             reporter.Refused(refusal.Assignment.Id, refusal.Reason);
         Update(() => machine.Share = share);
+        _witness.Take(machine.Duties);
         return true;
     }
 
@@ -63,7 +78,10 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, NodeCont
     private void Update(Action change)
     {
         lock (_gate)
+        {
             change();
+            _picket.Stage(machine.Stages());
+        }
         _wakeup.Set();
         Changed.Set();
     }
@@ -110,15 +128,24 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, NodeCont
         try
         {
             var path = spec.Artifact.Length == 0 ? null : await _pastiche.FetchAsync(Checksum.Parse(spec.Artifact), cancellationToken);
+            spec = await RevealAsync(spec, cancellationToken);
             // A fetch can take minutes, and the share may have changed.
             if (IsWanted(spec.Id))
                 await _picket.StartAsync(spec, path, cancellationToken);
         }
-        catch (Exception problem) when (problem is IOException or InstanceRefusedException or FormatException or UnauthorizedAccessException)
+        catch (Exception problem) when (problem is IOException or SecretException or InstanceRefusedException or FormatException or UnauthorizedAccessException)
         {
             reporter.Refused(spec.Id, refusal = problem.Message);
         }
         Update(() => machine.Started(spec.Id, refusal, node.Clock.Now()));
+    }
+
+    private async Task<InstanceSpec> RevealAsync(InstanceSpec spec, CancellationToken cancellationToken)
+    {
+        if (spec.Secrets.Count == 0 || machine.Share?.Stored is not { } share || share.Assignments.FirstOrDefault(it => it.Spec.Id == spec.Id) is not { } stored)
+            return spec;
+        var manifest = new Document(share.Manifests[stored.Assignment.Digest].Memory).Manifest ?? throw new InstanceRefusedException("This fulcrum can't read the service's manifest. Upgrade it.");
+        return SpecMapper.Reveal(spec, await node.Get<ManifestSystem>().ReadSecretsAsync(manifest, spec.Secrets.Select(secret => secret.Name), cancellationToken));
     }
 
     private async Task AskPicketAsync(string id, Func<Task> request)

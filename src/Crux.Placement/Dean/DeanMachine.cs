@@ -1,3 +1,4 @@
+using Crux.Machines.Registry;
 using Crux.Picket;
 
 namespace Crux.Placement.Dean;
@@ -28,6 +29,23 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
     private IEnumerable<WantedInstance> Wanted => local.Concat(Share?.Stored.Assignments.Select(it => new WantedInstance(it.Spec, it.Assignment)) ?? []);
 
     private IEnumerable<InstanceStatus> Live => Statuses.Where(status => status.Phase != InstancePhase.Stopped);
+
+    public Duties Duties => Share?.Stored.Duties ?? new();
+
+    /// <summary>The checksums that must stay in the node's cache.</summary>
+    public IEnumerable<string> Needed => Wanted.Select(instance => instance.Spec.Artifact).Concat(Duties.Keep).Concat(Duties.Fetch);
+
+    /// <summary>Which calls each instance of a list gets, the newest first. One that is being stopped gets none.</summary>
+    public List<(string Instance, Staging Staging)> Stages()
+    {
+        var assigned = (Share?.Stored.Assignments ?? []).OrderByDescending(it => (it.Assignment.Epoch, it.Assignment.Serial)).Select(it => (it.Spec, Traffic: Duties.Traffic.GetValueOrDefault(it.Spec.Id))).ToList();
+        var leaving = Live.Where(status => Share is not null && !LocalList.Owns(status.Id)).ExceptBy(assigned.Select(it => it.Spec.Id), status => status.Id);
+        return
+        [
+            .. assigned.Select(it => (it.Spec.Instance, new Staging(it.Spec.Id, Assignments.StageOf(it.Traffic), it.Traffic?.Share ?? 0))),
+            .. leaving.Select(status => (status.Instance, new Staging(status.Id, TrafficStage.Retiring))),
+        ];
+    }
 
     public bool IsWanted(string id) => Wanted.Any(instance => instance.Spec.Id == id);
 
@@ -76,6 +94,7 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
                 Assignment = instance.Assignment,
                 Refusal = isStarted || MayPass(spec.Id, hasRunHere: status is not null) ? "" : refusal,
                 Local = instance.Assignment is null,
+                Traffic = Duties.Traffic.GetValueOrDefault(spec.Id),
             });
         }
         reports.AddRange((Share?.Refused ?? []).Select(it => new InstanceReport { Status = new InstanceStatus { Id = it.Assignment.Id, Instance = it.Assignment.Service }, Refusal = it.Reason }));

@@ -1,4 +1,3 @@
-using Crux.Picket;
 using Crux.Placement.Lists;
 
 namespace Crux.Placement.Dean;
@@ -17,24 +16,31 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
     public const int MaxInstances = 1_000;
 
     /// <summary>The share after <paramref name="offer"/>; null if the offer is older than this one.</summary>
-    /// <param name="findProblem">Why a list must not run; null if an operator signed it.</param>
-    public DeanShare? Take(Share offer, Func<AppliedList, string?> findProblem)
+    public DeanShare? Take(Share offer, Signatures signatures)
     {
         if ((offer.Epoch, offer.Generation).CompareTo((Stored.Epoch, Stored.Generation)) < 0)
             return null;
         var known = Stored.Assignments.ToDictionary(it => it.Spec.Id);
-        var offered = offer.Lists.Select(raw => AppliedList.Read(raw.Memory)).Select(list => (List: list, Problem: findProblem(list))).ToList();
-        var stored = new StoredShare { Version = Version, Epoch = offer.Epoch, Generation = offer.Generation };
+        var offered = offer.Lists.Select(raw => new Document(raw.Memory).List).Select(list => (List: list, Problem: signatures.CheckList(list))).ToList();
+        var stored = new StoredShare { Version = Version, Epoch = offer.Epoch, Generation = offer.Generation, Duties = offer.Duties };
         var refused = new List<(Assignment, string)>();
         var assignments = offer.Assignments.DistinctBy(assignment => assignment.Id).ToList();
         stored.Assignments.AddRange(assignments.Select(assignment => known.GetValueOrDefault(assignment.Id)).OfType<StoredAssignment>());
-        foreach (var assignment in assignments.Where(assignment => !known.ContainsKey(assignment.Id)))
+        stored.Manifests.Add(Stored.Manifests.Where(it => stored.Assignments.Any(kept => kept.Assignment.Digest == it.Key)).ToDictionary());
+        foreach (var alike in assignments.Where(assignment => !known.ContainsKey(assignment.Id)).GroupBy(assignment => (assignment.Service, assignment.Digest)))
         {
-            var (spec, reason) = stored.Assignments.Count < MaxInstances ? Resolve(assignment, offered) : (null, $"A node runs at most {MaxInstances} instances.");
-            if (spec is null)
-                refused.Add((assignment, reason));
-            else
-                stored.Assignments.Add(new StoredAssignment { Assignment = assignment, Spec = spec });
+            var (service, reason) = Resolve(alike.First(), offered, offer.Supplements, signatures);
+            foreach (var assignment in alike)
+            {
+                if (service is null || assignment.Index < 0 || stored.Assignments.Count >= MaxInstances)
+                {
+                    refused.Add((assignment, service is null ? reason : $"A node runs at most {MaxInstances} instances, numbered from 0."));
+                    continue;
+                }
+                stored.Assignments.Add(new StoredAssignment { Assignment = assignment, Spec = service.SpecFor(assignment.Id, assignment.Index) });
+                if (stored.Assignments[^1].Spec.Secrets.Count > 0)
+                    stored.Manifests[assignment.Digest] = Document.BytesOf(service.Sources.Manifest);
+            }
         }
         return new DeanShare(stored, refused);
     }
@@ -45,20 +51,26 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
         var known = before.Stored.Assignments.Select(it => it.Spec.Id).ToHashSet();
         var isKnown = Stored.Assignments.ToLookup(it => known.Contains(it.Spec.Id));
         return new DeanShare(
-            new StoredShare { Version = Version, Epoch = Stored.Epoch, Generation = Stored.Generation, Assignments = { isKnown[true] } },
+            new StoredShare { Version = Version, Epoch = Stored.Epoch, Generation = Stored.Generation, Duties = Stored.Duties, Manifests = { Stored.Manifests }, Assignments = { isKnown[true] } },
             [.. Refused, .. isKnown[false].Select(it => (it.Assignment, reason))]);
     }
 
-    private static (InstanceSpec? Spec, string Reason) Resolve(Assignment assignment, List<(AppliedList List, string? Problem)> offered)
+    private static (ListedService? Service, string Reason) Resolve(Assignment assignment, List<(AppliedList List, string? Problem)> offered, IEnumerable<Supplement> supplements, Signatures signatures)
     {
-        foreach (var (list, problem) in offered)
-        {
-            var service = list.Services.FirstOrDefault(it => it.Name == assignment.Service && it.Digest == assignment.Digest);
-            if (problem is not null && (service is not null || list.Name == assignment.List))
-                return (null, $"The list '{list.Name}' is refused: {problem}. An operator must apply it again.");
-            if (service is not null && assignment.Index >= 0)
-                return (service.SpecFor(assignment.Id, assignment.Index), "");
-        }
-        return (null, "No signed list describes this instance.");
+        var matches =
+            from it in offered.OrderBy(it => it.Problem is not null)
+            from listed in it.List.Services
+            where listed.Name == assignment.Service
+            from version in supplements.Where(more => more.Service == listed.Name).Select(more => listed.With(Document.Of(more.Artifact), Document.Of(more.Manifest))).Prepend(listed)
+            where version.Problem is null && version.Digest == assignment.Digest
+            select ((ListedService?)version, it.Problem);
+        var (service, problem) = matches.FirstOrDefault((null, offered.Find(it => it.List.Name == assignment.List).Problem));
+        if (problem is not null)
+            return (null, $"The list '{assignment.List}' is refused: {problem}. An operator must apply it again.");
+        if (service?.Sources.Artifact is { } artifact && signatures.CheckArtifact(artifact) is { } unsigned)
+            return (null, $"The update to {service.Instance} is refused: {unsigned}. An operator must run 'crux update {service.Name}'.");
+        if (service?.Sources.Manifest is { } manifest && signatures.CheckManifest(manifest, service.Name) is { } forged)
+            return (null, $"The manifest of {service.Name} is refused: {forged}. An operator must change it, which signs it again.");
+        return (service, "No signed list describes this instance.");
     }
 }

@@ -1,5 +1,6 @@
 using Crux.Khan.Planning;
 using Crux.Node.Systems;
+using Crux.Pastiche;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -21,6 +22,14 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
     public IEnumerable<InstanceState> Instances =>
         _driver?.Report(Inventory()) is { } report ? report.Instances.Select(instance => InstanceStates.Describe(node.Facts.Id, report.Inventory, instance)) : [];
 
+    /// <summary>Makes the system, and tells pastiche which files it needs.</summary>
+    public static DeanSystem Create(NodeContext node)
+    {
+        var system = new DeanSystem(node);
+        node.Get<IPastiche>().Retention.KeepOnNode(() => [.. system.ListNeeded().Where(sum => Checksum.TryParse(sum, out _, out _)).Select(Checksum.Parse)]);
+        return system;
+    }
+
     public void AddServices(IServiceCollection services) => services.AddSingleton(this);
 
     public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<DeanPeersService>();
@@ -33,9 +42,11 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
         var stored = store.Read(out var problem);
         if (problem is not null)
             _reporter.ShareFileProblem(problem);
-        var driver = _driver = new DeanDriver(new DeanMachine(stored is null ? null : new DeanShare(stored, []), _local.Instances), store, node, _reporter);
+        var driver = _driver = new DeanDriver(new DeanMachine(stored is null ? null : new DeanShare(stored, []), _local.Instances), store, new Wakeup(node.Clock.Time), node, _reporter);
         await Loops.UntilFirstEndsAsync(stopping, driver.RunAsync, new ProctorLink(driver, ReadInventoryAsync, node, _reporter).RunAsync);
     }
+
+    private IEnumerable<string> ListNeeded() => _driver?.ListNeeded() ?? new DeanMachine(new DeanShare(new ShareStore(node.FlockDirectory).Read(out _) ?? new(), []), []).Needed;
 
     private async Task<NodeInventory> ReadInventoryAsync(CancellationToken cancellationToken)
     {

@@ -33,10 +33,12 @@ public sealed class LocalList
         {
             if (statement.Program.IsExclusive)
                 errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can't have an exclusive service.", "Put it in a list for 'crux apply'."));
-            else if (ListedService.TryCreate(InstanceStates.LocalList, statement, artifact: null, out var service, out _))
-                services.Add(service);
-            else
+            else if (!ListedService.TryCreate(InstanceStates.LocalList, document: null, statement, artifact: null, out var service, out _))
                 errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can only run installed programs.", "Give it an 'exec' with an absolute path."));
+            else if (service.ReadsManifest)
+                errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can't read a manifest or a secret.", "Put it in a list for 'crux apply'."));
+            else
+                services.Add(service);
         }
         return errors.Count == 0 ? new LocalList(services) : throw new NodeStartException(string.Join('\n', errors.Select(error => error.Render(path, text))));
     }

@@ -68,7 +68,7 @@ internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<
         {
             var report = dean.Report(await readInventory(cancellationToken));
             var needsLease = report.Instances.Any(instance => instance is { Assignment.Exclusive: true } or { Status.Phase: InstancePhase.Stopping });
-            if (needsLease || last is null || !report.Instances.Equals(last.Instances) || !report.Inventory.Equals(last.Inventory))
+            if (needsLease || last is null || !report.SaysTheSameAs(last))
             {
                 report.SentTicks = node.Clock.Now().Ticks;
                 await reports.WriteAsync(last = report, cancellationToken);

@@ -1,6 +1,4 @@
 using Crux.Khan;
-using Crux.Node.Systems;
-using Google.Protobuf;
 
 namespace Crux.Placement.Lists;
 
@@ -8,27 +6,15 @@ namespace Crux.Placement.Lists;
 /// <param name="Problem">Why this daemon can't read it, as a clause; null if it can. Then it has no services.</param>
 internal sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<ListedService> Services, string? Problem)
 {
-    public ReadOnlyMemory<byte> Raw { get; init; }
-
-    public SignedDocument? Document { get; init; }
+    /// <summary>Null for the unsigned list of a preview.</summary>
+    public Document? Document { get; init; }
 
     public long Revision { get; init; }
 
-    public static AppliedList Read(ReadOnlyMemory<byte> raw)
-    {
-        try
-        {
-            if (SignedDocument.TryRead(raw, out var document))
-                return Of(ListBody.Parser.ParseFrom(document.Body.Span)) with { Raw = raw, Document = document };
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            // Reported below.
-        }
-        return new("", new ListBody(), [], "it is not a signed list");
-    }
+    public static AppliedList Read(Document document) =>
+        document.Parse(ListBody.Parser) is { } body ? Of(body, document) : new("", new ListBody(), [], "it is not a signed list");
 
-    public static AppliedList Of(ListBody body)
+    public static AppliedList Of(ListBody body, Document? document = null)
     {
         if (body.Version != ListFormat.Version)
             return Unreadable($"it has format {body.Version}, which this fulcrum doesn't know");
@@ -41,16 +27,12 @@ internal sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Lis
         var services = new List<ListedService>();
         foreach (var statement in khan.Services)
         {
-            if (!ListedService.TryCreate(body.Name, statement, artifacts[statement.Name].FirstOrDefault(), out var service, out var problem))
+            if (!ListedService.TryCreate(body.Name, document, statement, artifacts[statement.Name].FirstOrDefault(), out var service, out var problem))
                 return Unreadable(problem);
             services.Add(service);
         }
-        return new(body.Name, body, services, null);
+        return new(body.Name, body, services, null) { Document = document };
 
-        AppliedList Unreadable(string problem) => new(body.Name, body, [], problem);
+        AppliedList Unreadable(string problem) => new(body.Name, body, [], problem) { Document = document };
     }
-
-    /// <summary>Why a node must not run this list, as a clause; null if it may.</summary>
-    public string? FindProblem(string flockId, Func<Id128, Machines.Flock.Authority.OperatorRole> roleOf) =>
-        Problem ?? (Document is null ? "it is not signed" : Document.FindProblem(ListFormat.Kind, flockId, roleOf));
 }

@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using Crux.Khan.Model;
+using Crux.Placement.Rollouts;
 using Crux.Store;
+using Crux.Store.Manifests;
 
 namespace Crux.Placement.Lists;
 
@@ -18,12 +20,30 @@ internal sealed record Intent
 
     public ImmutableDictionary<string, long> Restarts { get; init; } = [];
 
+    /// <summary>By service.</summary>
+    public ImmutableDictionary<string, Document> Updates { get; init; } = [];
+
+    /// <summary>By service.</summary>
+    public ImmutableDictionary<string, Document> Manifests { get; init; } = [];
+
+    /// <summary>Muster's records by their key.</summary>
+    public ImmutableDictionary<string, Document> Published { get; init; } = [];
+
+    /// <summary>By service.</summary>
+    public ImmutableDictionary<string, StoredRollout> Rollouts { get; init; } = [];
+
+    /// <summary>What the rollouts refer to, by hash.</summary>
+    public ImmutableDictionary<string, Document> Documents { get; init; } = [];
+
+    /// <summary>The revision of <see cref="IntentKeys.RolloutsLock"/>.</summary>
+    public long RolloutsLock { get; init; }
+
     /// <summary>The revision at which a rebalance was asked for; 0 if none is.</summary>
     public long Rebalance { get; init; }
 
     public ulong Epoch { get; init; }
 
-    /// <summary>Applying refuses a second service of one name; should the store hold one all the same, the first counts.</summary>
+    /// <summary>As the lists alone describe them; <see cref="Catalog"/> has what runs. Applying refuses a second service of one name; should the store hold one all the same, the first counts.</summary>
     public IEnumerable<ListedService> Services => Lists.Values.SelectMany(list => list.Services).DistinctBy(service => service.Name);
 
     public static Intent Of(InfoListing listing) =>
@@ -33,9 +53,14 @@ internal sealed record Intent
 
     public Intent With(AppliedList list) => this with { Lists = Lists.SetItem(list.Name, list) };
 
-    /// <summary>Why <paramref name="list"/> can't be applied beside the other lists; null if it can.</summary>
+    /// <summary>A list's services with their present manifests.</summary>
+    public IEnumerable<ListedService> Bound(AppliedList list) => list.Services.Select(service => service.With(artifact: null, Manifests.GetValueOrDefault(service.Name)));
+
+    /// <summary>Why <paramref name="list"/> can't be applied with the manifests and the other lists; null if it can.</summary>
     public string? FindConflict(AppliedList list)
     {
+        if (Bound(list).Select(service => service.Problem).OfType<string>().FirstOrDefault() is { } problem)
+            return $"{problem}.";
         var names = list.Services.Select(service => service.Name).ToHashSet();
         if (Services.FirstOrDefault(service => service.List != list.Name && names.Contains(service.Name)) is { } taken)
             return $"The list '{taken.List}' already runs '{taken.Name}'. Change it there, or remove it from there first; 'crux lists {taken.List}' shows that list.";
@@ -60,14 +85,23 @@ internal sealed record Intent
         var name = key[(key.LastIndexOf('/') + 1)..];
         return key[..^name.Length] switch
         {
-            IntentKeys.Lists => value is null ? this with { Lists = Lists.Remove(name) } : With(Named(AppliedList.Read(value), name) with { Revision = revision }),
+            IntentKeys.Lists => value is null ? this with { Lists = Lists.Remove(name) } : With(Named(new Document(value).List, name) with { Revision = revision }),
             IntentKeys.Drains when NodeId.TryParse(name, out var node) => this with { Drains = value is null ? Drains.Remove(node) : Drains.SetItem(node, Encoding.UTF8.GetString(value)) },
             IntentKeys.Restarts => this with { Restarts = value is null ? Restarts.Remove(name) : Restarts.SetItem(name, revision) },
+            IntentKeys.Updates => this with { Updates = Set(Updates, name, value) },
+            IntentKeys.Documents => this with { Documents = Set(Documents, name, value) },
+            IntentKeys.Rollouts => this with { Rollouts = value is null ? Rollouts.Remove(name) : Rollouts.SetItem(name, StoredRollout.Read(value, revision)) },
+            ManifestKeys.Current => this with { Manifests = Set(Manifests, name, value) },
+            _ when key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal) => this with { Published = Set(Published, key, value) },
+            _ when key == IntentKeys.RolloutsLock => this with { RolloutsLock = value is null ? 0 : revision },
             _ when key == IntentKeys.Rebalance => this with { Rebalance = value is null ? 0 : revision },
             _ when key == IntentKeys.Epoch => this with { Epoch = ulong.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch) ? epoch : 0 },
             _ => this,
         };
     }
+
+    private static ImmutableDictionary<string, Document> Set(ImmutableDictionary<string, Document> documents, string key, byte[]? value) =>
+        value is null ? documents.Remove(key) : documents.SetItem(key, new Document(value));
 
     private static AppliedList Named(AppliedList list, string name) =>
         list.Name == name ? list : list with { Name = name, Services = [], Problem = list.Problem ?? "it was signed under another name" };

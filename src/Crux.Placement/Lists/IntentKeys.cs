@@ -3,6 +3,12 @@ namespace Crux.Placement.Lists;
 /// <summary>The keys of placement in group info.</summary>
 internal static class IntentKeys
 {
+    /// <summary>What proctor watches: placement, manifests and muster, at one revision.</summary>
+    public const string All = "crux/";
+
+    /// <summary>Followed by horde, api and instance.</summary>
+    public const string Muster = "crux/muster/";
+
     public const string Prefix = "crux/placement/";
 
     /// <summary>Followed by a list's name; the value is the signed list.</summary>
@@ -16,6 +22,18 @@ internal static class IntentKeys
 
     /// <summary>Followed by a service's name. Instances assigned before the key's revision are replaced.</summary>
     public const string Restarts = Prefix + "restarts/";
+
+    /// <summary>Followed by a service's name; the value is a signed <see cref="UpdateBody"/>.</summary>
+    public const string Updates = Prefix + "updates/";
+
+    /// <summary>Followed by a service's name; the value is a <see cref="RolloutRecord"/>.</summary>
+    public const string Rollouts = Prefix + "rollouts/";
+
+    /// <summary>Written with each of proctor's changes to rollouts, so that a delayed one fails.</summary>
+    public const string RolloutsLock = Prefix + "rollouts-lock";
+
+    /// <summary>Followed by a hash: proctor's copy of a signed document that a rollout needs.</summary>
+    public const string Documents = Prefix + "documents/";
 
     /// <summary>Exists while a rebalance is asked for.</summary>
     public const string Rebalance = Prefix + "rebalance";

@@ -1,3 +1,5 @@
+using Crux.Placement.Muster;
+
 namespace Crux.Placement.Lists;
 
 /// <summary>How a list is signed.</summary>
@@ -6,6 +8,13 @@ public static class ListFormat
     /// <summary>The kind of its signed document.</summary>
     public const string Kind = "list";
 
-    /// <summary>The value of <see cref="ListBody.Version"/>.</summary>
+    /// <summary>The kind of a signed <see cref="UpdateBody"/>.</summary>
+    public const string UpdateKind = "update";
+
+    /// <summary>The value of <see cref="ListBody.Version"/> and <see cref="UpdateBody.Version"/>.</summary>
     public const uint Version = 1;
+
+    /// <summary>What a list says of a published program.</summary>
+    public static ListArtifact ArtifactOf(MusterRecord record) =>
+        new() { Instance = record.Instance, Checksum = record.Checksum, Exec = record.Exec, Function = record.Function, SelfRegistering = record.SelfRegistering };
 }

@@ -1,7 +1,11 @@
 using System.Text;
 using Crux.Node.Systems;
 using Crux.Placement.Lists;
+using Crux.Placement.Muster;
+using Crux.Placement.Rollouts;
 using Crux.Store;
+using Crux.Store.Manifests;
+using Google.Protobuf;
 
 namespace Crux.Placement.Operations;
 
@@ -16,24 +20,80 @@ internal sealed class IntentWriter(NodeContext node)
 
     private readonly IGroupInfo _store = node.Get<IGroupInfo>();
 
-    public async Task<Intent> ReadAsync(CancellationToken cancellationToken) => Intent.Of(await _store.ListAsync(IntentKeys.Prefix, cancellationToken));
+    public async Task<Intent> ReadAsync(CancellationToken cancellationToken) => Intent.Of(await ListAsync(cancellationToken));
 
-    public string? FindProblem(AppliedList list) => list.FindProblem(node.Facts.FlockId, node.Operators.RoleOf);
+    public string? FindProblem(AppliedList list) => Signatures.Of(node).CheckList(list);
 
     public Task<IntentReply> ApplyAsync(byte[] document, CancellationToken cancellationToken)
     {
-        var list = AppliedList.Read(document);
+        var list = new Document(document).List;
         if (FindProblem(list) is { } problem)
             throw PlacementFault.Refused($"The list is refused: {problem}. See 'crux operator list' for who may apply lists.");
         return ChangeListAsync(list.Name, list, cancellationToken);
+    }
+
+    public async Task<IntentReply> UpdateAsync(byte[] raw, CancellationToken cancellationToken)
+    {
+        var document = new Document(raw);
+        if ((document.Update is null ? "it is malformed" : Signatures.Of(node).CheckArtifact(document)) is { } unsigned)
+            throw PlacementFault.Refused($"The update is refused: {unsigned}. See 'crux operator list' for who may update services.");
+        var intent = await ReadAsync(cancellationToken);
+        var service = Find(intent, InstanceStates.ApiOf(document.Update!.Artifact.Instance));
+        if (service.With(document, intent.Manifests.GetValueOrDefault(service.Name)).Problem is { } problem)
+            throw PlacementFault.Refused($"The update is refused: {problem}.");
+        var outcome = await _store.CommitAsync(new([new(IntentKeys.Lists + service.List, intent.Lists[service.List].Revision)], [new(IntentKeys.Updates + service.Name, raw)]), cancellationToken);
+        if (!outcome.Succeeded)
+            throw PlacementFault.Refused($"The list '{service.List}' was changed at the same time. Try again.");
+        return new IntentReply
+        {
+            Changed = true,
+            Revision = outcome.Revision,
+            Warnings = { service.Statement.Instance is { } named && named.ToString() != document.Update.Artifact.Instance ? [$"The list '{service.List}' names {named}, so applying it again goes back to that."] : Array.Empty<string>() },
+        };
+    }
+
+    public async Task<IntentReply> ControlAsync(ControlRequest request, CancellationToken cancellationToken)
+    {
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            var intent = await ReadAsync(cancellationToken);
+            var name = Find(intent, request.Service).Name;
+            var stored = intent.Rollouts.GetValueOrDefault(name);
+            var record = stored?.Record?.Clone() ?? throw PlacementFault.Refused($"Proctor has not started {name} yet. See 'crux ps'.");
+            if (record.Control(request) is { } problem)
+                throw PlacementFault.Refused(problem);
+            if (record.Equals(stored.Record))
+                return new IntentReply { Revision = stored.Revision };
+            var outcome = await _store.CommitAsync(new([new(IntentKeys.Rollouts + name, stored.Revision)], [new(IntentKeys.Rollouts + name, record.ToByteArray())]), cancellationToken);
+            if (outcome.Succeeded)
+                return new IntentReply { Changed = true, Revision = outcome.Revision };
+        }
+        throw PlacementFault.Refused("The update kept changing, so nothing was written. Try again.");
+    }
+
+    public async Task<IntentReply> GetRevisionAsync(string name, CancellationToken cancellationToken)
+    {
+        var listing = await ListAsync(cancellationToken);
+        var published = await _store.ListAsync($"{IntentKeys.Muster}{node.Facts.Group}/{Find(Intent.Of(listing), name).Name}/", cancellationToken);
+        return new IntentReply { Revision = listing.Entries.Concat(published.Entries).Max(entry => entry.Revision) };
+    }
+
+    /// <summary>The instances that run, may soon run, or are the way back.</summary>
+    public async Task<List<InstanceUse>> ListUsesAsync(CancellationToken cancellationToken)
+    {
+        var catalog = new Catalog(await ReadAsync(cancellationToken), Signatures.Of(node));
+        return
+        [
+            .. catalog.Effective.Concat(catalog.Services.Values.Where(it => it.HasRequest).Select(it => it.Requested)).Select(service => new InstanceUse(service.Instance, $"the list '{service.List}'")),
+            .. catalog.Services.Values.Select(it => it.Previous).OfType<ListedService>().Select(service => new InstanceUse(service.Instance, $"'crux update revert {service.Name}'")),
+        ];
     }
 
     public Task<IntentReply> DeleteAsync(string name, CancellationToken cancellationToken) => ChangeListAsync(name, null, cancellationToken);
 
     public async Task<IntentReply> RestartAsync(string name, CancellationToken cancellationToken)
     {
-        var service = (await ReadAsync(cancellationToken)).Services.FirstOrDefault(it => it.Name == name || it.Instance == name)
-            ?? throw PlacementFault.Refused($"No list runs '{name}'. 'crux lists' shows what the lists run.");
+        var service = Find(await ReadAsync(cancellationToken), name);
         return await WriteAsync(IntentKeys.Restarts + service.Name, [], cancellationToken);
     }
 
@@ -49,6 +109,20 @@ internal sealed class IntentWriter(NodeContext node)
 
     public Task<IntentReply> RebalanceAsync(CancellationToken cancellationToken) => WriteAsync(IntentKeys.Rebalance, [], cancellationToken);
 
+    private static ListedService Find(Intent intent, string name) => intent.Services.FirstOrDefault(it => it.Name == name || it.Instance == name)
+        ?? throw PlacementFault.Refused($"No list runs '{name}'. 'crux lists' shows what the lists run.");
+
+    // After an update, a revert or a refusal, applying the same list again is a change.
+    private static bool RunsAsListed(Intent intent, AppliedList list) => list.Services.All(service =>
+        intent.Updates.GetValueOrDefault(service.Name)?.Update?.List != list.Document?.Hash
+        && intent.Rollouts.GetValueOrDefault(service.Name)?.Record is null or { Overruled: false, Refusal: "", Requested.Artifact: "" });
+
+    private async Task<InfoListing> ListAsync(CancellationToken cancellationToken)
+    {
+        var (manifests, placement) = (await _store.ListAsync(ManifestKeys.Current, cancellationToken), await _store.ListAsync(IntentKeys.Prefix, cancellationToken));
+        return placement with { Entries = [.. manifests.Entries, .. placement.Entries] };
+    }
+
     private async Task<IntentReply> WriteAsync(string key, byte[]? value, CancellationToken cancellationToken) =>
         new() { Changed = true, Revision = (await _store.CommitAsync(new([], [new(key, value)]), cancellationToken)).Revision };
 
@@ -56,7 +130,7 @@ internal sealed class IntentWriter(NodeContext node)
     {
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            var listing = await _store.ListAsync(IntentKeys.Prefix, cancellationToken);
+            var listing = await ListAsync(cancellationToken);
             var before = Intent.Of(listing);
             var old = before.Lists.GetValueOrDefault(name);
             if (list is null && old is null)
@@ -64,12 +138,12 @@ internal sealed class IntentWriter(NodeContext node)
             if (list is not null && before.FindConflict(list) is { } conflict)
                 throw PlacementFault.Refused(conflict);
             var after = list is null ? before with { Lists = before.Lists.Remove(name) } : before.With(list);
-            if (old is not null && old.Body.Equals(list?.Body) && FindProblem(old) is null)
+            if (old is not null && old.Body.Equals(list?.Body) && FindProblem(old) is null && RunsAsListed(before, old))
                 return new IntentReply { Revision = old.Revision, Warnings = { after.FindDanglingNames() } };
 
             var unchanged = new InfoCondition(IntentKeys.ListsLock, listing.Entries.FirstOrDefault(entry => entry.Key == IntentKeys.ListsLock)?.Revision ?? 0);
             var removed = before.Restarts.Keys.Except(after.Services.Select(service => service.Name)).Select(service => new InfoWrite(IntentKeys.Restarts + service, null));
-            var outcome = await _store.CommitAsync(new([unchanged], [new(IntentKeys.Lists + name, list?.Raw.ToArray()), new(IntentKeys.ListsLock, []), .. removed.Take(MaxCleanups)]), cancellationToken);
+            var outcome = await _store.CommitAsync(new([unchanged], [new(IntentKeys.Lists + name, list?.Document?.Raw.ToArray()), new(IntentKeys.ListsLock, []), .. removed.Take(MaxCleanups)]), cancellationToken);
             if (outcome.Succeeded)
                 return new IntentReply { Changed = true, Revision = outcome.Revision, Warnings = { after.FindDanglingNames() } };
         }

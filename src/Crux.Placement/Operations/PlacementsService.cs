@@ -1,4 +1,6 @@
 using Crux.Node.Systems;
+using Crux.Placement.Lists;
+using Crux.Placement.Rollouts;
 using Grpc.Core;
 
 namespace Crux.Placement.Operations;
@@ -10,6 +12,12 @@ internal sealed class PlacementsService(NodeContext node) : Placements.Placement
     private readonly ProctorQueries _proctor = new(node);
 
     public override Task<IntentReply> Apply(ApplyRequest request, ServerCallContext context) => _intent.ApplyAsync(request.Document.ToByteArray(), context.CancellationToken);
+
+    public override Task<IntentReply> Update(ApplyRequest request, ServerCallContext context) => _intent.UpdateAsync(request.Document.ToByteArray(), context.CancellationToken);
+
+    public override Task<IntentReply> ControlRollout(ControlRequest request, ServerCallContext context) => _intent.ControlAsync(request, context.CancellationToken);
+
+    public override Task<IntentReply> GetRevision(NameRequest request, ServerCallContext context) => _intent.GetRevisionAsync(request.Name, context.CancellationToken);
 
     public override Task<IntentReply> Delete(NameRequest request, ServerCallContext context) => _intent.DeleteAsync(request.Name, context.CancellationToken);
 
@@ -23,15 +31,17 @@ internal sealed class PlacementsService(NodeContext node) : Placements.Placement
 
     public override async Task GetLists(GetListsRequest request, IServerStreamWriter<ListState> responseStream, ServerCallContext context)
     {
-        foreach (var list in (await _intent.ReadAsync(context.CancellationToken)).Lists.Values.Where(list => request.Name.Length == 0 || list.Name == request.Name))
+        var catalog = new Catalog(await _intent.ReadAsync(context.CancellationToken), Signatures.Of(node));
+        foreach (var list in catalog.Intent.Lists.Values.Where(list => request.Name.Length == 0 || list.Name == request.Name))
         {
             var state = new ListState
             {
                 Name = list.Name,
                 Revision = list.Revision,
-                Signer = list.Document is { } document ? node.Operators.NameOf(document.Signer) : "",
-                Instances = { list.Services.Select(service => service.Instance) },
+                Signer = list.Document?.Signed is { } document ? node.Operators.NameOf(document.Signer) : "",
+                Instances = { list.Services.Select(service => (catalog.Services[service.Name].Effective ?? service).Instance) },
                 Source = request.Name.Length > 0 ? list.Body.Source : "",
+                Hash = list.Document?.Hash ?? "",
                 Problem = _intent.FindProblem(list) ?? "",
             };
             await responseStream.WriteAsync(state, context.CancellationToken);

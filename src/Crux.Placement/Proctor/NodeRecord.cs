@@ -23,6 +23,18 @@ internal sealed class NodeRecord(NodeId id)
     /// <summary>The node's share, by id.</summary>
     public SortedDictionary<string, Assignment> Assigned { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The traffic of the assignments that are not active, by id.</summary>
+    public Dictionary<string, Traffic> Traffic { get; } = [];
+
+    /// <summary>What its last share asked for.</summary>
+    public Duties? SentDuties { get; set; }
+
+    public IEnumerable<PlacedInstance> Instances => Assigned.Select(it =>
+        new PlacedInstance(id, it.Value, StateOf(it.Key), Assignments.StageOf(Traffic.GetValueOrDefault(it.Key)), AwaySince is null ? Reported.GetValueOrDefault(it.Key) : null));
+
+    /// <summary>The instances of lists that are no longer assigned, and that the dean has not reported as stopped.</summary>
+    public IEnumerable<InstanceReport> Leaving => Report.Instances.Where(it => it is { Local: false, Refusal: "" } && !Assigned.ContainsKey(it.Status.Id) && InstanceStates.Of(it) != InstanceStates.Stopped);
+
     /// <summary>Since when its dean is not connected; null while it is.</summary>
     public Instant? AwaySince { get; set; }
 
@@ -32,7 +44,7 @@ internal sealed class NodeRecord(NodeId id)
     /// <summary>Returns whether the report says anything new.</summary>
     public bool Take(DeanReport report)
     {
-        if (Equals(report.Inventory, Report.Inventory) && report.Instances.Equals(Report.Instances))
+        if (report.SaysTheSameAs(Report))
             return false;
         Report = report;
         Reported = report.Instances.DistinctBy(instance => instance.Status.Id).ToDictionary(instance => instance.Status.Id);
@@ -40,9 +52,25 @@ internal sealed class NodeRecord(NodeId id)
         return true;
     }
 
-    public void Assign(Assignment assignment) => IsShareDue |= Assigned.TryAdd(assignment.Id, assignment);
+    public void Assign(Assignment assignment, Traffic? traffic)
+    {
+        IsShareDue |= Assigned.TryAdd(assignment.Id, assignment);
+        SetTraffic(assignment, traffic);
+    }
 
-    public void Unassign(Assignment assignment) => IsShareDue |= Assigned.Remove(assignment.Id);
+    public void Unassign(Assignment assignment)
+    {
+        IsShareDue |= Assigned.Remove(assignment.Id);
+        Traffic.Remove(assignment.Id);
+    }
+
+    public void SetTraffic(Assignment assignment, Traffic? traffic)
+    {
+        if (traffic is null or { Stage: 0 })
+            Traffic.Remove(assignment.Id);
+        else
+            Traffic[assignment.Id] = traffic;
+    }
 
     public string StateOf(string instanceId) => AwaySince is null ? InstanceStates.Of(Reported.GetValueOrDefault(instanceId)) : InstanceStates.Unknown;
 

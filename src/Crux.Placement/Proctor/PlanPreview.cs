@@ -1,5 +1,6 @@
 using Crux.Khan.Planning;
 using Crux.Placement.Lists;
+using Crux.Placement.Rollouts;
 
 namespace Crux.Placement.Proctor;
 
@@ -10,21 +11,22 @@ internal sealed class PlanPreview
     private const int MaxSteps = 100;
 
     private readonly PreviewRequest _request;
-    private readonly Intent _before;
-    private readonly Intent _after;
+    private readonly Intent _intent;
+    private readonly List<ListedService> _before, _after;
     private readonly PlanInput _input;
     private readonly ILookup<string, PlacedInstance> _instances;
 
     /// <exception cref="Grpc.Core.RpcException">The list could not be applied.</exception>
     public PlanPreview(ProctorMachine machine, PreviewRequest request, Instant now)
     {
-        (_request, _before, _after) = (request, machine.Intent, machine.Intent);
+        (_request, _intent, _before, _after) = (request, machine.Intent, [.. machine.Catalog.Effective], [.. machine.Catalog.Effective]);
         if (request.List is not null)
         {
             var list = AppliedList.Of(request.List);
-            if ((list.Problem is { } problem ? $"The list can't be used: {problem}." : _before.FindConflict(list)) is { } refusal)
+            if ((list.Problem is { } problem ? $"The list can't be used: {problem}." : _intent.FindConflict(list)) is { } refusal)
                 throw PlacementFault.Refused(refusal);
-            _after = _before.With(list);
+            _after = [.. _intent.Bound(list).UnionBy(_before.Where(service => service.List != list.Name), service => service.Name)];
+            _intent = _intent.With(list);
         }
         _input = machine.InputFor(_after, now);
         _instances = machine.Instances().ToLookup(instance => instance.Assignment.Service);
@@ -37,9 +39,9 @@ internal sealed class PlanPreview
             throw PlacementFault.Refused($"No node matches {_request.LostKey} '{_request.LostValue}'. 'crux members --attributes' lists the nodes.");
         var lostIds = lost.Select(node => node.Id).ToHashSet();
         var plans = Planner.Plan(_input with { Nodes = [.. _input.Nodes.Where(node => !lostIds.Contains(node.Id))] }).ToDictionary(plan => plan.Service.Name);
-        var (before, after) = (_before.Services.ToDictionary(it => it.Name), _after.Services.ToDictionary(it => it.Name));
+        var (before, after) = (_before.ToDictionary(it => it.Name), _after.ToDictionary(it => it.Name));
         var names = _input.Nodes.ToDictionary(node => node.Id, node => node.Name);
-        var reply = new PreviewReply { Nodes = (uint)(_input.Nodes.Count - lost.Count), LostNodes = { lost.Select(node => node.Name).Order(StringComparer.Ordinal) }, Warnings = { _after.FindDanglingNames() } };
+        var reply = new PreviewReply { Nodes = (uint)(_input.Nodes.Count - lost.Count), LostNodes = { lost.Select(node => node.Name).Order(StringComparer.Ordinal) }, Warnings = { _intent.FindDanglingNames() } };
         foreach (var name in before.Keys.Union(after.Keys).Order(StringComparer.Ordinal))
         {
             var (service, plan) = (after.GetValueOrDefault(name), plans.GetValueOrDefault(name));
@@ -55,6 +57,8 @@ internal sealed class PlanPreview
                 Totals = { steps.CountBy(step => step.Action).ToDictionary() },
                 Steps = { steps.Take(MaxSteps) },
             };
+            if (service is not null && before.TryGetValue(name, out var old) && old.Digest != service.Digest && Fit.FindProblem(service, plan!, _input.Nodes, _instances[name]) is { } misfit)
+                reply.Warnings.Add($"The change of {name} would be refused: {misfit}.");
             var isAsked = _request.List is null || service?.List == _request.List.Name;
             if (steps.Count > 0 || !change.Before.Equals(change.After) || (change.Unplaced > 0 && isAsked))
                 reply.Services.Add(change);

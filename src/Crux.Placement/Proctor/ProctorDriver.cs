@@ -18,6 +18,7 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
     private readonly Dictionary<NodeId, DeanConnection> _deans = [];
     private readonly Wakeup _wakeup = new(node.Clock.Time);
     private readonly Wakeup _balanced = new(node.Clock.Time);
+    private readonly Wakeup _stepped = new(node.Clock.Time);
     private bool _hasEnded;
     private long _balancedRevision;
 
@@ -32,7 +33,7 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
     {
         try
         {
-            await Loops.UntilFirstEndsAsync(cancellationToken, StepAsync, FollowIntentAsync, EndRebalancesAsync);
+            await Loops.UntilFirstEndsAsync(cancellationToken, StepAsync, FollowIntentAsync, EndRebalancesAsync, StoreRolloutsAsync);
         }
         finally
         {
@@ -92,6 +93,12 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
         return preview.Compute();
     }
 
+    public bool Runs(NodeId host, string service)
+    {
+        lock (_gate)
+            return machine.Runs(host, service);
+    }
+
     private void Receive(NodeId dean, DeanConnection connection, DeanReport report)
     {
         if (report.Inventory is null || report.Instances.Any(instance => instance.Status is null))
@@ -124,8 +131,12 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
         foreach (var gone in _deans.Keys.Where(dean => !IsAlive(dean)).ToList())
             Drop(gone);
         var alive = view.Size - view.UnnamedUnreachable - view.Members.Count(member => member.Status != MemberStatus.Alive);
-        foreach (var (dean, share) in machine.Step(node.Clock.Now(), alive, IsAlive))
+        // A node whose daemon is being updated gets the longer grace of a member.
+        var restarting = node.Get<Overlay.OverlaySystem>().Restarting;
+        foreach (var (dean, share) in machine.Step(node.Clock.Now(), alive + (restarting is { } updated && !IsAlive(updated) ? 1 : 0), id => id == restarting || IsAlive(id)))
             _deans[dean].Send(share);
+        if (machine.Rollouts.Transaction is not null)
+            _stepped.Set();
         if (machine.IsBalanced && machine.Planned.Rebalance != 0)
         {
             Volatile.Write(ref _balancedRevision, machine.Planned.Rebalance);
@@ -137,14 +148,17 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
     {
         while (true)
         {
+            Instant due;
             lock (_gate)
             {
                 if (machine.Intent.Epoch != machine.Epoch || HighestEpoch > machine.Epoch)
                     return;
                 Step();
+                var now = node.Clock.Now();
+                due = machine.NextStep > now ? Instant.Min(machine.NextStep, now + IdlePeriod) : now + IdlePeriod;
             }
             await Task.Delay(StepGap, node.Clock.Time, cancellationToken);
-            await _wakeup.WaitAsync(IdlePeriod, cancellationToken);
+            await _wakeup.WaitAsync(TimeSpan.FromTicks(Math.Max(0, (due - node.Clock.Now()).Ticks)), cancellationToken);
         }
     }
 
@@ -156,8 +170,8 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
             try
             {
                 if (!isCurrent)
-                    Publish(intent = Intent.Of(await store.ListAsync(IntentKeys.Prefix, cancellationToken)));
-                await foreach (var batch in store.WatchAsync(IntentKeys.Prefix, intent.Revision, cancellationToken))
+                    Publish(intent = Intent.Of(await store.ListAsync(IntentKeys.All, cancellationToken)));
+                await foreach (var batch in store.WatchAsync(IntentKeys.All, intent.Revision, cancellationToken))
                     Publish(intent = intent.After(batch));
             }
             catch (GroupInfoException problem)
@@ -174,6 +188,26 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
         lock (_gate)
             machine.Intent = intent;
         _wakeup.Set();
+    }
+
+    private async Task StoreRolloutsAsync(CancellationToken cancellationToken)
+    {
+        for (var stored = 0L; ; await _stepped.WaitAsync(Timeout.InfiniteTimeSpan, cancellationToken))
+        {
+            InfoTransaction? transaction;
+            lock (_gate)
+                transaction = IsFenced && machine.Planned.Revision >= stored ? machine.Rollouts.Transaction : null;
+            try
+            {
+                if (transaction is not null && await store.CommitAsync(transaction, cancellationToken) is { Succeeded: true } outcome)
+                    stored = outcome.Revision;
+            }
+            catch (GroupInfoException problem)
+            {
+                reporter.StoreUnavailable(problem.Message);
+                await Task.Delay(IdlePeriod, node.Clock.Time, cancellationToken);
+            }
+        }
     }
 
     private async Task EndRebalancesAsync(CancellationToken cancellationToken)

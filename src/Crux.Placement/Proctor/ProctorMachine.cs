@@ -1,15 +1,16 @@
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
+using Crux.Machines.Registry;
 using Crux.Placement.Lists;
-using Google.Protobuf;
+using Crux.Placement.Rollouts;
 
 namespace Crux.Placement.Proctor;
 
 /// <summary>
-/// Proctor's decisions during one epoch: it takes intent and deans' reports, and gives shares and leases. It does no IO and stores nothing.
+/// Proctor's decisions during one epoch: it takes intent and deans' reports, and gives shares, leases and changes to rollouts. It does no IO.
 /// A new proctor learns the present placement from the deans.
 /// </summary>
-internal sealed class ProctorMachine(ulong epoch, Intent intent, Instant began)
+internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures signatures, Instant began, Func<Instant, long> unixMsOf)
 {
     /// <summary>How long a node may be away before its instances are placed elsewhere. A restart of its daemon takes less.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
@@ -42,8 +43,19 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Instant began)
 
     public IReadOnlyCollection<NodeRecord> Nodes => _nodes.Values;
 
+    /// <summary>The versions that follow from <see cref="Intent"/>.</summary>
+    public Catalog Catalog => field = ReferenceEquals(field?.Intent, Intent) ? field : new Catalog(Intent, signatures);
+
+    public RolloutBoard Rollouts { get; } = new(unixMsOf);
+
+    /// <summary>When <see cref="Step"/> has something to do even if nothing changes.</summary>
+    public Instant NextStep => _nextStep;
+
     /// <summary>The intent of the last step.</summary>
     public Intent Planned { get; private set; } = new();
+
+    /// <summary>The revision up to which every request has been taken into its rollout and planned.</summary>
+    public long TakenRevision { get; private set; }
 
     /// <summary>What the last step found for each service.</summary>
     public IReadOnlyList<Reconciler> Services { get; private set; } = [];
@@ -60,7 +72,7 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Instant began)
             _nodes[from] = node = new NodeRecord(from) { AwaySince = now };
             _lastArrival = now;
             foreach (var instance in report.Instances.Where(instance => instance.Assignment is not null))
-                node.Assign(instance.Assignment);
+                node.Assign(instance.Assignment, instance.Traffic);
         }
         if (node.Take(report) || node.AwaySince is not null)
             _nextStep = now;
@@ -84,23 +96,29 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Instant began)
         foreach (var lost in _nodes.Values.Where(node => node.AwaySince + (isAlive(node.Id) ? MemberGrace : Grace) <= now).ToList())
             _nodes.Remove(lost.Id);
         IsHolding = IsHolding && ShouldHold(now, members);
-        var listed = Intent.Services.ToDictionary(service => service.Name);
-        NoteRefusals(listed, now);
-        Reconcile(listed, now);
+        Reconcile(NoteRefusals(now), now);
         if (IsHolding)
             return [];
-        _nextStep = _nodes.Values.Select(node => node.AwaySince + Grace ?? Instant.Never).Append(_refusals.NextExpiry(now)).Min();
-        return [.. _nodes.Values.Where(node => node is { IsShareDue: true, AwaySince: null }).Select(node => (node.Id, TakeShare(node, listed)))];
+        _nextStep = _nodes.Values.Select(node => node.AwaySince + Grace ?? Instant.Never).Append(_refusals.NextExpiry(now)).Append(Rollouts.Due).Min();
+        var (composer, shares) = (new ShareComposer(Catalog, Services), new List<(NodeId, Share)>());
+        foreach (var node in _nodes.Values.Where(node => node.AwaySince is null))
+        {
+            if (composer.Take(node) is not { } share)
+                continue;
+            (share.Epoch, share.Generation) = (epoch, ++_generation);
+            shares.Add((node.Id, share));
+        }
+        return shares;
     }
 
     /// <summary>The planner's input for <paramref name="wanted"/>, with the nodes and the placement as they are now.</summary>
-    public PlanInput InputFor(Intent wanted, Instant now)
+    public PlanInput InputFor(IReadOnlyList<ListedService> wanted, Instant now)
     {
-        var digests = wanted.Services.ToDictionary(service => service.Name, service => service.Digest);
+        var digests = wanted.ToDictionary(service => service.Name, service => service.Digest);
         var isOutdated = Instances().ToLookup(instance => instance.Assignment.Digest != digests.GetValueOrDefault(instance.Assignment.Service));
         return new PlanInput(
-            [.. wanted.Services.Select(service => service.Statement)],
-            [.. _nodes.Values.Select(node => node.ForPlanner(wanted.Drains.ContainsKey(node.Id)))],
+            [.. wanted.Select(service => service.Statement)],
+            [.. _nodes.Values.Select(node => node.ForPlanner(Intent.Drains.ContainsKey(node.Id)))],
             [.. isOutdated[false].Concat(isOutdated[true]).Select(instance => instance.Slot)])
         {
             Outdated = isOutdated[true].DistinctBy(instance => instance.Slot).ExceptBy(isOutdated[false].Select(it => it.Slot), it => it.Slot).ToDictionary(it => it.Slot, it => it.Reserved),
@@ -110,8 +128,10 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Instant began)
 
     /// <summary>All assignments, the newest first.</summary>
     public IEnumerable<PlacedInstance> Instances() => _nodes.Values
-        .SelectMany(node => node.Assigned.Select(it => new PlacedInstance(node.Id, it.Value, node.StateOf(it.Key))))
+        .SelectMany(node => node.Instances)
         .OrderByDescending(instance => (instance.Assignment.Epoch, instance.Assignment.Serial));
+
+    public bool Runs(NodeId node, string service) => _nodes.GetValueOrDefault(node)?.Assigned.Values.Any(assignment => assignment.Service == service) == true;
 
     public ILookup<string, string> Refusals(Instant now) => _refusals.Active(now).ToLookup(refusal => refusal.Service, refusal => refusal.Reason);
 
@@ -121,8 +141,10 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Instant began)
         ? epoch > 1 && now < _began + Grace
         : now < Instant.Max(_began + (epoch > 1 ? MemberGrace : Grace), _lastArrival + (Grace / 2));
 
-    private void NoteRefusals(Dictionary<string, ListedService> listed, Instant now)
+    // Returns the digests that were refused.
+    private HashSet<string> NoteRefusals(Instant now)
     {
+        var digests = new HashSet<string>();
         foreach (var node in _nodes.Values)
         {
             foreach (var report in node.Report.Instances.Where(report => report.Refusal.Length > 0))
@@ -130,42 +152,69 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Instant began)
                 if (!node.Assigned.TryGetValue(report.Status.Id, out var assignment))
                     continue;
                 node.Unassign(assignment);
-                if (assignment.Digest == listed.GetValueOrDefault(assignment.Service)?.Digest)
-                    _refusals.Note(assignment.Service, node.Id, RevisionOf(assignment.Service), report.Refusal, now);
+                digests.Add(assignment.Digest);
+                if (EffectiveOf(assignment.Service) is { } service && assignment.Digest == service.Digest)
+                    _refusals.Note(assignment.Service, node.Id, service.Sources.ToRelease(), report.Refusal, now);
             }
         }
-        _refusals.Forget(RevisionOf, now);
+        _refusals.Forget(service => EffectiveOf(service)?.Sources.ToRelease(), now);
+        return digests;
 
-        long RevisionOf(string service) => listed.TryGetValue(service, out var found) ? Intent.Lists[found.List].Revision : 0;
+        ListedService? EffectiveOf(string service) => Catalog.Services.GetValueOrDefault(service)?.Effective;
     }
 
-    private void Reconcile(Dictionary<string, ListedService> listed, Instant now)
+    private void Reconcile(HashSet<string> refused, Instant now)
     {
         var instances = Instances().ToLookup(instance => instance.Assignment.Service);
         var replacing = instances.Sum(service => service.Count() - service.DistinctBy(instance => instance.Assignment.Index).Count());
-        var moves = Intent.Rebalance == 0 ? 0 : Math.Max(0, MaxRebalanceMoves - replacing);
-        var plans = Planner.Plan(InputFor(Intent, now) with { MaxRebalanceMoves = moves });
-        var wanted = plans.ToDictionary(plan => plan.Service.Name, plan => plan.Wanted);
-        var services = plans.Select(plan => new Reconciler(listed[plan.Service.Name], plan, Intent.Restarts.GetValueOrDefault(plan.Service.Name))).ToList();
-        var live = _nodes.Values.SelectMany(node => node.Live).ToLookup(assignment => assignment.Service);
-        var refusals = _refusals.Active(now).ToLookup(refusal => refusal.Service);
-        foreach (var service in services)
-        {
-            var name = service.Service.Name;
-            var refusedBy = refusals[name].ToDictionary(refusal => refusal.Node, refusal => refusal.Reason);
-            service.Run(instances[name], live[name], FindUnmet(service.Plan.Service, instances, wanted), refusedBy, Intent.Drains.ContainsKey);
-        }
-        (Planned, Services) = (Intent, services);
-        IsBalanced = !IsHolding && replacing == 0 && plans.All(plan => plan.Rebalanced == 0);
+        // A rollout keeps its old instances where they are, so a rebalance waits for it.
+        var isRolling = Catalog.Services.Values.Any(service => service.Record?.IsGuarded == true);
+        var moves = Intent.Rebalance == 0 || isRolling ? 0 : Math.Max(0, MaxRebalanceMoves - replacing);
+        var plans = Planner.Plan(InputFor([.. Catalog.Effective], now) with { MaxRebalanceMoves = moves });
+        (Planned, Services) = (Intent, Rollouts.Step(Catalog, FactsOf(plans, instances, refused, now), next => FindMisfit(next, instances[next.Name], now), IsHolding, now));
+        TakenRevision = Catalog.Services.Values.Any(service => service.HasRequest) ? TakenRevision : Intent.Revision;
+        IsBalanced = !IsHolding && !isRolling && replacing == 0 && plans.All(plan => plan.Rebalanced == 0);
         if (IsHolding)
             return;
         // The instances of a list that this daemon can't read are left as they are.
-        var unlisted = instances.Where(service => !listed.ContainsKey(service.Key)).SelectMany(service => service)
+        var unlisted = instances.Where(service => !Catalog.Services.ContainsKey(service.Key)).SelectMany(service => service)
             .Where(instance => Intent.Lists.GetValueOrDefault(instance.Assignment.List)?.Problem is null);
-        foreach (var stop in services.SelectMany(service => service.Stops).Concat(unlisted))
+        foreach (var stop in Services.SelectMany(service => service.Stops).Concat(unlisted))
             _nodes[stop.Node].Unassign(stop.Assignment);
-        foreach (var service in services)
-            service.Starts.ForEach(slot => _nodes[slot.Node].Assign(NewAssignment(service.Service, slot.Index)));
+        foreach (var service in Services)
+        {
+            service.Stages.ForEach(it => _nodes[it.Instance.Node].SetTraffic(it.Instance.Assignment, TrafficOf(it.Stage, service.Plan)));
+            service.Starts.ForEach(it => _nodes[it.Slot.Node].Assign(NewAssignment(it.Version, it.Slot.Index), TrafficOf(it.Stage, service.Plan)));
+        }
+
+        static Traffic TrafficOf(TrafficStage stage, ServicePlan plan) => new() { Stage = (int)stage, Share = stage == TrafficStage.Trial ? 1.0 / (plan.Slots.Count + 1) : 0 };
+    }
+
+    private IEnumerable<ServiceFacts> FactsOf(IReadOnlyList<ServicePlan> plans, ILookup<string, PlacedInstance> instances, HashSet<string> refused, Instant now)
+    {
+        var wanted = plans.ToDictionary(plan => plan.Service.Name, plan => plan.Wanted);
+        var live = _nodes.Values.SelectMany(node => node.Live).ToLookup(assignment => assignment.Service);
+        var leaving = _nodes.Values.SelectMany(node => node.Leaving.Select(report => (report.Status, node.Id))).ToLookup(it => InstanceStates.ApiOf(it.Status.Instance));
+        var refusals = _refusals.Active(now).ToLookup(refusal => refusal.Service);
+        return
+            from plan in plans
+            let versions = Catalog.Services[plan.Service.Name]
+            select new ServiceFacts(Intent, versions, plan, [.. instances[versions.Name]], _nodes)
+            {
+                Live = live[versions.Name],
+                Leaving = leaving[versions.Name].ToLookup(it => it.Status.Index, it => it.Id),
+                Refusals = refusals[versions.Name].ToDictionary(refusal => refusal.Node, refusal => refusal.Reason),
+                IsPreviousRefused = versions.Previous is { } previous && refused.Contains(previous.Digest),
+                Unmet = FindUnmet(plan.Service, instances, wanted),
+            };
+    }
+
+    // With the other requests, because one list may make room for a service by shrinking another.
+    private string? FindMisfit(ListedService next, IEnumerable<PlacedInstance> instances, Instant now)
+    {
+        var others = Catalog.Services.Values.Where(it => it.Name != next.Name).Select(it => it is { HasRequest: true, Requested.Problem: null } ? it.Requested : it.Effective);
+        var input = InputFor([next, .. others.OfType<ListedService>()], now);
+        return Fit.FindProblem(next, Planner.Plan(input).First(plan => plan.Service.Name == next.Name), input.Nodes, instances);
     }
 
     private static string? FindUnmet(Service service, ILookup<string, PlacedInstance> instances, Dictionary<string, int> wanted)
@@ -194,18 +243,4 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Instant began)
         CpuMillis = service.Statement.Program.CpuMillis,
         MemoryBytes = service.Statement.Program.MemoryBytes,
     };
-
-    private Share TakeShare(NodeRecord node, Dictionary<string, ListedService> listed)
-    {
-        node.IsShareDue = false;
-        var lists = node.Assigned.Where(it => node.Reported.GetValueOrDefault(it.Key)?.Assignment is null)
-            .Select(it => listed.GetValueOrDefault(it.Value.Service)?.List).OfType<string>().Distinct();
-        return new Share
-        {
-            Epoch = epoch,
-            Generation = ++_generation,
-            Assignments = { node.Assigned.Values },
-            Lists = { lists.Select(list => UnsafeByteOperations.UnsafeWrap(Intent.Lists[list].Raw)) },
-        };
-    }
 }

@@ -4,9 +4,11 @@ using System.Text;
 using Crux.Node.Bootstrap;
 using Crux.Node.Systems;
 using Crux.Placement.Lists;
+using Crux.Placement.Muster;
 using Crux.Placement.Operations;
 using Crux.Services;
 using Crux.Store;
+using Crux.Store.Manifests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -27,6 +29,15 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
     private readonly Latest<Term> _term = new(new Term(null, Standing.Idle));
 
     public IReadOnlyList<ServiceDescriptor> OperatorServices => [Placements.Descriptor];
+
+    /// <summary>Makes the system, and tells manifests and muster what the lists run.</summary>
+    public static ProctorSystem Create(NodeContext node)
+    {
+        var system = new ProctorSystem(node);
+        node.Get<ManifestSystem>().RunsApplication = (host, service) => system._term.Current.Driver?.Runs(host, service) == true;
+        node.Get<MusterSystem>().KeepInstances(async token => await new IntentWriter(node).ListUsesAsync(token));
+        return system;
+    }
 
     public void AddServices(IServiceCollection services) => services.AddSingleton(this);
 
@@ -75,7 +86,8 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
         {
             if (await TryRaiseEpochAsync(floor, cancellationToken) is not { } intent)
                 continue;
-            var driver = new ProctorDriver(new ProctorMachine(intent.Epoch, intent, node.Clock.Now()), node, _store, _reporter);
+            var (began, beganUnixMs) = (node.Clock.Now(), node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds());
+            var driver = new ProctorDriver(new ProctorMachine(intent.Epoch, intent, Signatures.Of(node), began, now => beganUnixMs + (long)(now - began).TotalMilliseconds), node, _store, _reporter);
             _reporter.TermBegan(intent.Epoch);
             _term.Publish(new Term(driver, Standing.Done));
             try
@@ -95,7 +107,7 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
     {
         try
         {
-            var listing = await _store.ListAsync(IntentKeys.Prefix, cancellationToken);
+            var listing = await _store.ListAsync(IntentKeys.All, cancellationToken);
             if (node.Clock.Now() >= node.View.FencedUntil)
                 return null;
             var intent = Intent.Of(listing);

@@ -1,27 +1,33 @@
+using Crux.Khan.Model;
 using Crux.Khan.Planning;
+using Crux.Machines.Registry;
 using Crux.Placement.Lists;
+using Crux.Placement.Rollouts;
 
 namespace Crux.Placement.Proctor;
 
 /// <summary>
-/// Decides the next starts and stops that bring one service closer to its plan. A serving instance is stopped only after its replacement serves,
-/// unless the two can't run together, and at most a quarter of the instances are being replaced at a time.
+/// Decides the next starts, stops and stages that bring one service closer to its plan. A serving instance is stopped only after its replacement serves,
+/// unless the two can't run together. Outside a rollout, at most a quarter of the instances are being replaced at a time.
 /// </summary>
-/// <param name="restart">The revision of the service's last restart.</param>
-internal sealed class Reconciler(ListedService service, ServicePlan plan, long restart)
+/// <param name="wave">The limits that a rollout sets; null outside one.</param>
+internal sealed class Reconciler(ServiceFacts facts, Wave? wave)
 {
-    private const int ReplacedFraction = 4;
+    // The lease separates only instances that are both exclusive.
+    private readonly bool _changesExclusive = facts.Live.Any(assignment => assignment.Exclusive != facts.Plan.Service.Program.IsExclusive);
 
-    private readonly List<(Slot Slot, List<PlacedInstance> Old)> _missing = [];
-    private int _unavailable;
+    // An instance that was refused and has no other node is as unavailable as one that is starting.
+    private int _unavailable = wave is null ? Math.Min(facts.Plan.Unplaced, facts.Refusals.Count) : 0;
 
-    public ListedService Service => service;
+    public ListedService Service => facts.Service;
 
-    public ServicePlan Plan => plan;
+    public ServicePlan Plan => facts.Plan;
 
-    public List<Slot> Starts { get; } = [];
+    public List<(Slot Slot, ListedService Version, TrafficStage Stage)> Starts { get; } = [];
 
     public List<PlacedInstance> Stops { get; } = [];
+
+    public List<(PlacedInstance Instance, TrafficStage Stage)> Stages { get; } = [];
 
     /// <summary>The ids of the instances that stay only until they are replaced.</summary>
     public HashSet<string> Outdated { get; } = [];
@@ -32,85 +38,99 @@ internal sealed class Reconciler(ListedService service, ServicePlan plan, long r
     /// <summary>Why a planned instance is not started yet; empty if all are.</summary>
     public string WaitsFor { get; private set; } = "";
 
-    /// <param name="instances">The service's assignments, the newest first.</param>
-    /// <param name="live">Its assignments that may have a process, those that are being stopped included.</param>
-    /// <param name="unmet">The <c>after</c> condition that does not hold, in words; null if all do.</param>
-    /// <param name="refusals">The nodes that are not to be asked again yet, with their reasons.</param>
-    public void Run(IEnumerable<PlacedInstance> instances, IEnumerable<Assignment> live, string? unmet, Dictionary<NodeId, string> refusals, Func<NodeId, bool> isDraining)
+    public void Run()
     {
-        // An instance that was refused and has no other node is as unavailable as one that is starting.
-        _unavailable = Math.Min(plan.Unplaced, refusals.Count);
-        // The lease separates only instances that are both exclusive.
-        var changesExclusive = live.Any(assignment => assignment.Exclusive != plan.Service.Program.IsExclusive);
-        var byIndex = instances.GroupBy(instance => instance.Assignment.Index).ToDictionary(group => group.Key, group => group.ToList());
-        foreach (var slot in plan.Slots)
-            Compare(slot, byIndex.Remove(slot.Index, out var present) ? present : []);
-        foreach (var (slot, old) in _missing.OrderBy(it => it.Old.Exists(instance => instance.IsServing)))
+        var missing = new List<Slot>();
+        foreach (var slot in Plan.Slots)
         {
-            var obstacle = unmet ?? (refusals.TryGetValue(slot.Node, out var reason) ? $"a node that refused it: {reason}" : null);
-            if (obstacle is null && changesExclusive)
-            {
-                WaitsFor = "its old instances to exit";
-                Retire(old, _ => false);
-            }
+            if (wave?.Includes(slot.Index) == false)
+                KeepOld(slot, wave.Fallback);
+            else if (facts.Newcomer(slot) is { } current)
+                Promote(slot, current);
             else
-            {
-                Fill(slot, old, obstacle);
-            }
+                missing.Add(slot);
         }
-        foreach (var (index, surplus) in byIndex.OrderBy(pair => pair.Key))
+        foreach (var slot in missing.OrderBy(slot => facts.At(slot.Index).Any(instance => instance.IsServing)))
+            Fill(slot);
+        foreach (var index in facts.Instances.Select(instance => instance.Assignment.Index).Except(Plan.Slots.Select(slot => slot.Index)).Order())
         {
             // An instance whose replacement has no node keeps serving.
-            var isCounted = plan.Service.On is null;
-            var kept = plan.Unplaced > 0 && (!isCounted || index < plan.Wanted)
-                ? surplus.Find(instance => instance.Assignment.Digest != service.Digest || (isCounted && isDraining(instance.Node)))
+            var isCounted = Plan.Service.On is null;
+            var kept = Plan.Unplaced > 0 && (!isCounted || index < Plan.Wanted)
+                ? facts.At(index).Where(instance => !facts.IsNew(instance) || (isCounted && facts.IsDraining(instance.Node))).MinBy(instance => instance.Stage)
                 : null;
-            Retire(surplus, instance => instance == kept);
+            Retire(facts.At(index), instance => instance == kept);
         }
     }
 
-    private void Compare(Slot slot, List<PlacedInstance> present)
+    private void Promote(Slot slot, PlacedInstance current)
     {
-        var current = present.Find(instance => instance.Node == slot.Node && instance.Assignment.Digest == service.Digest && instance.Assignment.Restart >= restart);
-        if (current is null)
-        {
-            _missing.Add((slot, present));
-            return;
-        }
         if (current.IsReady)
             Ready++;
         else
             _unavailable++;
-        Retire(present.Where(instance => instance != current), instance => !current.IsReady && CanOverlap(instance, slot));
+        var stage = wave?.OnTrial.Contains(slot.Index) == true ? TrafficStage.Trial : TrafficStage.Active;
+        Stages.Add((current, current.IsReady || wave is null ? stage : stage == TrafficStage.Trial && current.Report is not null ? TrafficStage.Staged : current.Stage));
+        var hasTakenOver = current.IsReady && (wave is null || wave.Reeves.Allow(current, TrafficStage.Active));
+        Retire(facts.At(slot.Index).Where(instance => instance != current), instance => !hasTakenOver && CanOverlap(instance, slot));
     }
 
-    private void Fill(Slot slot, List<PlacedInstance> old, string? obstacle)
+    private void Fill(Slot slot)
     {
-        if (old.Exists(instance => instance.IsServing) && _unavailable >= Math.Max(1, plan.Wanted / ReplacedFraction))
+        var old = facts.At(slot.Index).ToList();
+        var inTheWay = old.FindAll(instance => Conflicts(instance, slot));
+        var obstacle = facts.Unmet ?? (facts.Refusals.TryGetValue(slot.Node, out var reason) ? $"a node that refused it: {reason}" : null);
+        if (wave is not null && inTheWay.Exists(instance => instance.IsServing) && !facts.Holds(slot.Node))
+            obstacle ??= $"{facts.Nodes[slot.Node].Inventory.Name} to fetch its files. {facts.FetchResult(slot.Node)}".TrimEnd();
+        if (!_changesExclusive && old.Exists(instance => instance.IsServing) && _unavailable >= (wave?.Size ?? UpdatePolicy.Quarter.SizeOf(Plan.Wanted)))
             obstacle ??= "its other instances to serve, before more are replaced";
-        if (obstacle is null)
-        {
-            Starts.Add(slot);
-            _unavailable++;
-        }
-        else
+        if (obstacle is not null)
         {
             WaitsFor = obstacle;
+            Retire(old, instance => !IsSpare(instance));
+            return;
         }
-        Retire(old, instance => obstacle is not null || CanOverlap(instance, slot));
+        _unavailable++;
+        Retire(old, instance => !_changesExclusive && CanOverlap(instance, slot));
+        if (_changesExclusive)
+            WaitsFor = "its old instances to exit";
+        else if (inTheWay.TrueForAll(CanStop))
+            Starts.Add((slot, Service, wave is null ? TrafficStage.Active : TrafficStage.Staged));
     }
 
-    private bool CanOverlap(PlacedInstance old, Slot replacement) => old.IsServing && !old.Assignment.Exclusive && !plan.Service.Program.IsExclusive
-        && !(old.Node == replacement.Node && plan.Service.Program.FixedPorts.Any(old.Assignment.FixedPorts.Contains));
+    // For an index that the rollout has not reached. It still survives the loss or the drain of its node.
+    private void KeepOld(Slot slot, ListedService? fallback)
+    {
+        var old = facts.At(slot.Index).Where(instance => !facts.IsNew(instance) && !IsSpare(instance)).ToList();
+        var kept = old.Where(instance => !facts.IsDraining(instance.Node)).MaxBy(instance => (instance.IsReady, instance.Node == slot.Node));
+        Retire(facts.At(slot.Index), instance => instance == kept || (kept is not { IsReady: true } && old.Contains(instance)));
+        if (kept is null && fallback is { Statement.Program.IsExclusive: false } && !Plan.Service.Program.IsExclusive && facts.At(slot.Index).Where(facts.IsNew).All(CanStop))
+            Starts.Add((slot, fallback, TrafficStage.Active));
+    }
+
+    // An instance that never passed its trial, or has been replaced, and that no caller depends on.
+    private bool IsSpare(PlacedInstance old) => old.Stage != TrafficStage.Active
+        && (facts.At(old.Assignment.Index).Any(other => other is { Stage: TrafficStage.Active, IsServing: true }) || (!old.IsServing && old.Stage != TrafficStage.Retiring));
+
+    private bool CanOverlap(PlacedInstance old, Slot replacement) => (wave is null ? old.IsServing : !IsSpare(old)) && !Conflicts(old, replacement);
+
+    private bool Conflicts(PlacedInstance old, Slot replacement) => old.Assignment.Exclusive || Plan.Service.Program.IsExclusive
+        || (old.Node == replacement.Node && Plan.Service.Program.FixedPorts.Any(old.Assignment.FixedPorts.Contains));
+
+    // In a rollout, callers are moved away first.
+    private bool CanStop(PlacedInstance old) => wave is null || !old.IsServing || wave.Reeves.Allow(old, TrafficStage.Retiring);
 
     private void Retire(IEnumerable<PlacedInstance> instances, Func<PlacedInstance, bool> stays)
     {
         foreach (var instance in instances)
         {
-            if (stays(instance))
-                Outdated.Add(instance.Assignment.Id);
-            else
+            if (!stays(instance) && CanStop(instance))
+            {
                 Stops.Add(instance);
+                continue;
+            }
+            Outdated.Add(instance.Assignment.Id);
+            Stages.Add((instance, !stays(instance) ? TrafficStage.Retiring : instance.Stage == TrafficStage.Retiring ? TrafficStage.Active : instance.Stage));
         }
     }
 }

@@ -7,19 +7,19 @@ internal sealed class RefusalBook
 
     private readonly Dictionary<(string Service, NodeId Node), Refusal> _refusals = [];
 
-    /// <param name="revision">Of the service's list. Applying the list again ends the back-off.</param>
-    public void Note(string service, NodeId node, long revision, string reason, Instant now)
+    /// <param name="release">What was refused. Another one ends the back-off.</param>
+    public void Note(string service, NodeId node, Release release, string reason, Instant now)
     {
         var delay = _refusals.TryGetValue((service, node), out var earlier) ? TimeSpan.FromTicks(Math.Min(2 * earlier.Delay.Ticks, MaxDelay.Ticks)) : FirstDelay;
-        _refusals[(service, node)] = new Refusal(revision, reason, delay, now + delay);
+        _refusals[(service, node)] = new Refusal(release, reason, delay, now + delay);
     }
 
-    /// <summary>Drops the entries whose list has changed, and those that were not repeated for long.</summary>
-    public void Forget(Func<string, long> revisionOf, Instant now)
+    /// <summary>Drops the entries whose service has changed, and those that were not repeated for long.</summary>
+    public void Forget(Func<string, Release?> releaseOf, Instant now)
     {
         foreach (var (key, refusal) in _refusals)
         {
-            if (refusal.Revision != revisionOf(key.Service) || now > refusal.Until + MaxDelay)
+            if (!refusal.Release.Equals(releaseOf(key.Service)) || now > refusal.Until + MaxDelay)
                 _refusals.Remove(key);
         }
     }
@@ -29,5 +29,5 @@ internal sealed class RefusalBook
 
     public Instant NextExpiry(Instant now) => _refusals.Values.Select(refusal => refusal.Until).Where(until => until > now).DefaultIfEmpty(Instant.Never).Min();
 
-    private sealed record Refusal(long Revision, string Reason, TimeSpan Delay, Instant Until);
+    private sealed record Refusal(Release Release, string Reason, TimeSpan Delay, Instant Until);
 }

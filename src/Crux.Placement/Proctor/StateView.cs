@@ -14,7 +14,7 @@ internal static class StateView
         var connected = machine.Nodes.Where(node => node.AwaySince is null).Select(node => node.Id).ToHashSet();
         return new PlacementState
         {
-            Revision = machine.Planned.Revision,
+            Revision = machine.TakenRevision,
             Holding = machine.IsHolding ? "Proctor has just started on a new leader, and waits a few seconds for the nodes to report what they run." : "",
             Nodes = (uint)machine.Nodes.Count,
             Rebalancing = machine.Planned.Rebalance != 0,
@@ -25,7 +25,7 @@ internal static class StateView
                 where request.Service.Length == 0 || request.Service == service.Service.Name || request.Service == service.Service.Instance
                 where request.List.Length == 0 || request.List == service.Service.List
                 orderby service.Service.Name
-                select Describe(service, refusals[service.Service.Name].FirstOrDefault() ?? ""),
+                select Describe(machine, service, refusals[service.Service.Name].FirstOrDefault() ?? "", withHistory: request.Service.Length > 0),
             },
             Instances = { machine.Nodes.SelectMany(node => InstancesOn(node, services)).Where(instance => InstanceStates.Matches(request, instance)) },
         };
@@ -33,7 +33,7 @@ internal static class StateView
 
     public static IEnumerable<RuleEffect> RulesOf(ServicePlan plan) => plan.Rules.Select(rule => new RuleEffect { Rule = rule.Rule, Removed = rule.Removed });
 
-    private static ServiceState Describe(Reconciler service, string refusal) => new()
+    private static ServiceState Describe(ProctorMachine machine, Reconciler service, string refusal, bool withHistory) => new()
     {
         Name = service.Service.Name,
         List = service.Service.List,
@@ -45,7 +45,11 @@ internal static class StateView
         Rules = { RulesOf(service.Plan) },
         WaitsFor = service.WaitsFor,
         Refusal = refusal,
+        RefusedChange = RecordOf(machine, service)?.Refusal ?? "",
+        Rollout = machine.Rollouts.StateOf(service.Service.Name) is { } rollout ? new RolloutState(rollout) { History = { withHistory ? RecordOf(machine, service)!.History : [] } } : null,
     };
+
+    private static RolloutRecord? RecordOf(ProctorMachine machine, Reconciler service) => machine.Planned.Rollouts.GetValueOrDefault(service.Service.Name)?.Record;
 
     private static IEnumerable<InstanceState> InstancesOn(NodeRecord node, Dictionary<string, Reconciler> services)
     {

@@ -4,8 +4,11 @@ using Crux.Node.Systems;
 using Crux.Picket;
 using Crux.Placement.Dean;
 using Crux.Placement.Lists;
+using Crux.Placement.Muster;
 using Crux.Placement.Proctor;
+using Crux.Placement.Rollouts;
 using Crux.Store;
+using Crux.Store.Manifests;
 using Google.Protobuf;
 
 namespace Crux.Placement.Tests.Simulation;
@@ -18,12 +21,21 @@ internal sealed class SimulatedFlock
     private static readonly TimeSpan StepLength = TimeSpan.FromMilliseconds(500);
     private static readonly Lock KeyGate = new();
     private static readonly OperatorKey Key = OperatorKey.Create();
+    private static readonly Id128 Signer = OperatorRoster.KeyOf(Key.PublicKey);
+
+    private readonly Dictionary<string, long> _revisions = [];
+    private InfoTransaction? _sent;
 
     public SimulatedFlock(int nodes)
     {
         Nodes = [.. Enumerable.Range(1, nodes).Select(number => new SimulatedNode(number))];
-        Proctor = new ProctorMachine(1, new Intent(), Now);
+        Proctor = new ProctorMachine(1, new Intent(), Signatures, Now, UnixMsOf);
     }
+
+    public static Signatures Signatures { get; } = new(FlockId, signer => signer == Signer ? OperatorRole.Root : OperatorRole.None);
+
+    /// <summary>While false, proctor's last write is delayed, and its later ones are lost.</summary>
+    public bool IsStoreUp { get; set; } = true;
 
     public List<SimulatedNode> Nodes { get; }
 
@@ -36,25 +48,56 @@ internal sealed class SimulatedFlock
 
     public PlacementState State => StateView.Of(Proctor, new StateRequest(), Now);
 
-    public static ListBody Body(string text) => new() { Version = ListFormat.Version, Name = "shop", Source = text };
+    /// <summary>Of the service web1.</summary>
+    public RolloutState Rollout => Proctor.Rollouts.StateOf("web1")!;
 
-    public static byte[] Sign(string text, OperatorKey? key = null)
-    {
-        lock (KeyGate)
-            return SignedDocument.Sign(key ?? Key, ListFormat.Kind, FlockId, Body(text).ToByteArray());
-    }
+    /// <summary>A statement for web1 with no absolute exec runs web1_1.</summary>
+    public static ListBody Body(string text) => new() { Version = ListFormat.Version, Name = "shop", Source = text, Artifacts = { ListFormat.ArtifactOf(Build(1)) } };
 
-    public static string? FindProblem(AppliedList list)
-    {
-        lock (KeyGate)
-            return list.FindProblem(FlockId, signer => signer == OperatorRoster.KeyOf(Key.PublicKey) ? OperatorRole.Root : OperatorRole.None);
-    }
+    /// <param name="program">How it behaves; see <see cref="SimulatedNode"/>.</param>
+    public static MusterRecord Build(int version, string program = "web") => new() { Horde = "mill", Api = "web1", Instance = $"web1_{version}", Checksum = $"sha256:{version:x64}", Exec = program };
+
+    public static byte[] Sign(string text, OperatorKey? key = null) => Sign(ListFormat.Kind, Body(text), key);
 
     public void Apply(string text) => Write(IntentKeys.Lists + "shop", Sign(text));
 
-    public void Write(string key, byte[]? value) => Proctor.Intent = Proctor.Intent.After(new InfoBatch(Proctor.Intent.Revision + 1, [new(key, value)]));
+    public void Update(int version, string program = "web") => Update(Build(version, program));
 
-    public void ReplaceProctor() => Proctor = new ProctorMachine(Proctor.Epoch + 1, Proctor.Intent, Now);
+    public void Update(MusterRecord build, int newest = 1, string arch = "", OperatorKey? key = null) => Write(IntentKeys.Updates + "web1", Sign(
+        ListFormat.UpdateKind, new UpdateBody { Version = 1, List = Proctor.Intent.Lists["shop"].Document!.Hash, Artifact = new(ListFormat.ArtifactOf(build)) { Arch = arch }, Newest = $"web1_{newest}" }, key));
+
+    public void Publish(MusterRecord build, OperatorKey? key = null) => Write($"{IntentKeys.Muster}mill/web1/{build.Instance}", Sign(MusterRules.Kind, build, key));
+
+    /// <param name="values">KEY=VALUE, separated by spaces.</param>
+    public void SetManifest(string values, string app = "web1")
+    {
+        lock (KeyGate)
+            Write(ManifestKeys.Current + "web1", Manifest.Sign(Key, FlockId, new() { App = app, Version = 1, Values = { values.Split(' ').ToDictionary(it => it.Split('=')[0], it => it.Split('=')[1]) } }).Raw.ToArray());
+    }
+
+    public string? Control(string action)
+    {
+        var record = Proctor.Intent.Rollouts["web1"].Record!.Clone();
+        var problem = record.Control(new ControlRequest { Service = "web1", Action = action });
+        Write(IntentKeys.Rollouts + "web1", record.ToByteArray());
+        return problem;
+    }
+
+    public void Write(string key, byte[]? value) => Commit([new(key, value)]);
+
+    public void RunUntil(Func<bool> holds)
+    {
+        for (var limit = Now + TimeSpan.FromMinutes(10); !holds(); Run(StepLength.TotalSeconds))
+            Assert.True(Now < limit, $"{State}");
+    }
+
+    /// <summary>Runs until proctor has taken every request, and the rollout of web1 is in this state.</summary>
+    public void RunUntil(string state) => RunUntil(() => Proctor.TakenRevision == Proctor.Intent.Revision && Rollout.State == state);
+
+    /// <summary>The version of each running process of web1, such as "1112".</summary>
+    public string Versions => string.Concat(Running("web1").Select(it => InstanceName.Parse(it.Status.Instance).Version).Order());
+
+    public void ReplaceProctor() => Proctor = new ProctorMachine(Proctor.Epoch + 1, Proctor.Intent, Signatures, Now, UnixMsOf);
 
     public List<(SimulatedNode Node, InstanceStatus Status)> Running(string service) =>
         [.. Nodes.SelectMany(node => node.Running.Where(status => InstanceStates.ApiOf(status.Instance) == service).Select(status => (node, status)))];
@@ -71,6 +114,9 @@ internal sealed class SimulatedFlock
         for (var end = Now + TimeSpan.FromSeconds(seconds); Now < end; Invariant())
         {
             Now += StepLength;
+            var registry = Nodes.Where(node => node.IsConnected).SelectMany(node => node.Registered).ToList();
+            foreach (var node in Nodes.Where(node => node is { IsConnected: true, IsReeveStuck: false }))
+                node.Offers = registry;
             foreach (var node in Nodes)
             {
                 if (node.IsPowered)
@@ -85,10 +131,28 @@ internal sealed class SimulatedFlock
             {
                 var node = Nodes.Single(node => node.Id == id);
                 if (delivers?.Invoke(node) ?? true)
-                    node.Dean.Share = (node.Dean.Share ?? new DeanShare(new StoredShare(), [])).Take(share, FindProblem) ?? throw new InvalidOperationException("A dean refused a current share.");
+                    node.Dean.Share = (node.Dean.Share ?? new DeanShare(new StoredShare(), [])).Take(share, Signatures) ?? throw new InvalidOperationException("A dean refused a current share.");
                 else
                     Proctor.Disconnected(id, Now);
             }
+            _sent ??= Proctor.Rollouts.Transaction;
+            if (IsStoreUp && Interlocked.Exchange(ref _sent, null) is { } sent && sent.Conditions.All(it => _revisions.GetValueOrDefault(it.Key) == it.Revision))
+                Commit(sent.Writes);
         }
+    }
+
+    private static long UnixMsOf(Instant now) => now.Ticks / TimeSpan.TicksPerMillisecond;
+
+    private static byte[] Sign(string kind, IMessage body, OperatorKey? key)
+    {
+        lock (KeyGate)
+            return SignedDocument.Sign(key ?? Key, kind, FlockId, body.ToByteArray());
+    }
+
+    private void Commit(IReadOnlyList<InfoWrite> writes)
+    {
+        Proctor.Intent = Proctor.Intent.After(new InfoBatch(Proctor.Intent.Revision + 1, writes));
+        foreach (var write in writes)
+            _revisions[write.Key] = write.Value is null ? 0 : Proctor.Intent.Revision;
     }
 }

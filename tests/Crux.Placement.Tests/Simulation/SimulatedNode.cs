@@ -1,12 +1,15 @@
+using Crux.Machines.Registry;
 using Crux.Picket;
 using Crux.Placement.Dean;
 
 namespace Crux.Placement.Tests.Simulation;
 
 /// <summary>The real dean's decisions, on a model of picket in which every change takes one step.</summary>
+/// <remarks>A program's name says what it does: crash, hang (never serves), sicken (fails its check once called), fail and freeze (its calls do), missing.</remarks>
 internal sealed class SimulatedNode(int number)
 {
     private readonly SortedDictionary<string, (InstanceSpec Spec, InstanceStatus Status, Instant Lease)> _processes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, CallReport> _calls = [];
     private int _pids;
 
     public NodeId Id { get; } = new(0, (ulong)number);
@@ -27,6 +30,15 @@ internal sealed class SimulatedNode(int number)
 
     /// <summary>Whether processes outlast SIGTERM, as slow ones do.</summary>
     public bool IgnoresStop { get; set; }
+
+    public bool IsReeveStuck { get; set; }
+
+    public bool IsFetchStuck { get; set; }
+
+    /// <summary>What its reeve offers; one step behind the other nodes.</summary>
+    public List<(string Instance, Staging Staging)> Offers { get; set; } = [];
+
+    public IEnumerable<(string Instance, Staging Staging)> Registered => Dean.Stages().Where(it => _processes.GetValueOrDefault(it.Staging.Id).Status?.Phase == InstancePhase.Serving);
 
     public int StartRequests { get; private set; }
 
@@ -51,8 +63,10 @@ internal sealed class SimulatedNode(int number)
     public DeanReport Report(Instant now) => new()
     {
         SentTicks = now.Ticks,
-        Inventory = new NodeInventory { Name = Name, Rack = $"r{number % 2}", CpuMillis = 4_000, MemoryBytes = 1L << 30 },
-        Instances = { Dean.Report() },
+        Inventory = new NodeInventory { Name = Name, Rack = $"r{number % 2}", CpuMillis = 4_000, MemoryBytes = 1L << 30, Attributes = { ["arch"] = "x64" } },
+        Instances = { Dean.Report().Select(report => new InstanceReport(report) { Calls = _calls.GetValueOrDefault(report.Status.Id)?.Clone() }) },
+        Views = { Dean.Duties.Watch.Select(service => RolloutWitness.ViewOf(service, Offers.Where(it => InstanceStates.ApiOf(it.Instance) == service).Select(it => it.Staging))) },
+        Fetched = { Dean.Duties.Fetch.Where(_ => !IsFetchStuck).ToDictionary(sum => sum, _ => "") },
     };
 
     public void ExtendLease(string id, Instant until) => _processes[id] = _processes[id] with { Lease = until };
@@ -61,13 +75,19 @@ internal sealed class SimulatedNode(int number)
     {
         foreach (var (spec, status, lease) in _processes.Values)
         {
+            var (program, isCalled) = (ProgramOf(spec), Offers.Exists(it => it.Staging.Id == spec.Id && it.Staging.Stage is TrafficStage.Active or TrafficStage.Trial));
+            status.Restarts += status.Phase == InstancePhase.Backoff ? 1 : 0;
+            if (isCalled && program is "fail" or "freeze")
+                _calls[spec.Id] = program == "fail" ? new() { Finished = 30, Failed = 10 } : new() { Open = 4 };
             (status.Phase, status.Pid) = status.Phase switch
             {
                 InstancePhase.Stopping when IgnoresStop && (!spec.Exclusive || lease > now) => (InstancePhase.Stopping, status.Pid),
                 InstancePhase.Stopping or InstancePhase.Stopped => (InstancePhase.Stopped, 0),
                 _ when spec.Exclusive && lease <= now => (InstancePhase.NoLease, 0),
-                _ when spec.Command[0].Parts[0].Literal == "/crash" => (InstancePhase.Backoff, 0),
+                _ when program == "crash" => (InstancePhase.Backoff, 0),
                 _ when status.Pid == 0 => (InstancePhase.Starting, (number * 100_000) + ++_pids),
+                _ when program == "hang" => (InstancePhase.Starting, status.Pid),
+                _ when program == "sicken" && (isCalled || status.Phase == InstancePhase.Unhealthy) => (InstancePhase.Unhealthy, status.Pid),
                 _ => (InstancePhase.Serving, status.Pid),
             };
         }
@@ -77,9 +97,12 @@ internal sealed class SimulatedNode(int number)
         foreach (var spec in starts)
         {
             StartRequests++;
-            if (Refusal.Length == 0)
+            var refusal = ProgramOf(spec) == "missing" ? "No such program." : Refusal;
+            if (refusal.Length == 0)
                 _processes[spec.Id] = (spec, new InstanceStatus { Id = spec.Id, Instance = spec.Instance, Index = spec.Index, Ports = { spec.Ports.ToDictionary(port => port.Name, port => port.Number) } }, Instant.Zero);
-            Dean.Started(spec.Id, Refusal, now);
+            Dean.Started(spec.Id, refusal, now);
         }
     }
+
+    private static string ProgramOf(InstanceSpec spec) => spec.Command[0].Parts[0].Literal.TrimStart('/');
 }

@@ -1,0 +1,79 @@
+using System.Text;
+using Crux.Cli.Text;
+using Crux.Placement;
+using Crux.Placement.Rollouts;
+using Grpc.Core;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>Shows rollouts.</summary>
+internal static class RolloutText
+{
+    private const int BarWidth = 24, OutputLines = 20;
+
+    private static readonly string[] RungTitles = ["held", "started", "serving", "preferred", "old drained", "old gone"];
+
+    public static string? Refusal(ServiceState service) =>
+        service.RefusedChange.Length == 0 ? null : $"The change of {service.Name} is refused, and {service.Instance} keeps running: {service.RefusedChange}.";
+
+    /// <summary>The ladder in one line.</summary>
+    public static string Brief(ServiceState service) =>
+        $"{service.Name} is {service.Rollout.State}: of {service.Rollout.Instances}, {string.Join(", ", RungTitles.Zip(service.Rollout.Rungs, (title, count) => $"{count} {title}"))}";
+
+    /// <summary>A title, a bar for each rung, and what holds the rollout up.</summary>
+    public static IEnumerable<string> Ladder(ServiceState service)
+    {
+        var (rollout, summary) = (service.Rollout, service.Rollout.Summary);
+        yield return $"{service.Name}: {Versions(summary)}, {rollout.State}{(summary.Phase is RolloutPhase.Reverting or RolloutPhase.Reverted ? $" to {summary.From}" : "")}";
+        foreach (var (title, count) in RungTitles.Zip(rollout.Rungs))
+            yield return $"  {title,-12}{new string('█', BarWidth * count / Math.Max(1, rollout.Instances)).PadRight(BarWidth, '░')} {count}/{rollout.Instances}";
+        if (rollout.UnknownNodes.Count > 0)
+            yield return $"  {"unknown",-12}{string.Join(", ", rollout.UnknownNodes)}";
+        if (summary.GapMs > 0)
+            yield return $"  {"gap",-12}an instance had to stop first, and was out of service for {summary.GapMs / 1000.0:0.0} s";
+        if (summary.Reason.Length > 0)
+            yield return $"  {"reason",-12}{summary.Reason}";
+        if (rollout.WaitsFor.Length > 0)
+            yield return $"  {"now",-12}{rollout.WaitsFor}";
+    }
+
+    public static void Write(Terminal terminal, ServiceState service, string lastOutput)
+    {
+        foreach (var line in Ladder(service))
+            terminal.Out.WriteLine(PlacementText.Printable(line));
+        if (lastOutput.Length > 0)
+            terminal.Out.WriteLine("The failing instance's last output:");
+        foreach (var line in lastOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+            terminal.Out.WriteLine($"  | {PlacementText.Printable(line)}");
+    }
+
+    public static void WriteTable(Terminal terminal, IEnumerable<(string Name, string State, RolloutSummary Summary)> rows)
+    {
+        var table = new TextTable("NAME", "#", "STARTED", "CAUSE", "VERSION", "STATE", "TOOK", "");
+        foreach (var (name, state, it) in rows)
+        {
+            var tone = it.Reason.Length > 0 ? Tone.Bad : state == RolloutStates.Of(RolloutPhase.Done) ? Tone.Good : Tone.Warn;
+            var took = it.EndedUnixMs == 0 ? "-" : SpanText.Brief(TimeSpan.FromMilliseconds(Math.Max(0, it.EndedUnixMs - it.StartedUnixMs)));
+            table.Add(new Cell(name, Tone.Strong), $"{it.Number}", Words.At(it.StartedUnixMs)[..^5] + "Z", it.Cause, Versions(it), new Cell(state, tone), took, it.Reason);
+        }
+        table.Write(terminal);
+    }
+
+    /// <summary>The end of the failing instance's log, which stays on its node; empty if there is none, or the node can't be asked.</summary>
+    public static async Task<string> ReadLastOutputAsync(PlacementClient client, ServiceState service, CancellationToken cancellationToken)
+    {
+        if (service.Rollout.Summary is not { FailedId.Length: > 0 } summary)
+            return "";
+        try
+        {
+            using var call = client.Calls.ReadLogs(new LogRequest { Service = service.Name, Node = summary.FailedNode, TailLines = OutputLines, IncludeStopped = true }, client.Options(cancellationToken));
+            return Encoding.UTF8.GetString(await call.ResponseStream.ReadAllAsync(cancellationToken).Where(part => part.Id == summary.FailedId).SelectMany(part => part.Output).ToArrayAsync(cancellationToken));
+        }
+        catch (RpcException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return "";
+        }
+    }
+
+    private static string Versions(RolloutSummary summary) => summary.From.Length == 0 || summary.From == summary.To ? summary.To : $"{summary.From} -> {summary.To}";
+}

@@ -1,0 +1,53 @@
+using Crux.Placement;
+using Crux.Placement.Rollouts;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>Judges the rollouts that one command waits for. It remembers them, so that a later one is not taken for the command's own.</summary>
+internal sealed class RolloutWait(bool isRevertWanted)
+{
+    private readonly Dictionary<string, long> _numbers = [];
+
+    /// <summary>For the one service that the state has.</summary>
+    public WaitVerdict OfUpdate(PlacementState state)
+    {
+        if (state.Services is not [{ Rollout: { } rollout } service])
+            return new WaitVerdict(false, "") { Problem = "No list runs the service any more. See 'crux lists'." };
+        _numbers.TryAdd(service.Name, rollout.Summary.Number);
+        // A first start has no way back, so a crash would otherwise show only at the deadline.
+        var verdict = Judge(state) ?? (IsUnderWay(service)
+            ? WaitVerdict.OfServices(state, 1) with { IsDone = false }
+            : new WaitVerdict(true, $"{service.Ready} of {service.Wanted} serve {service.Instance}"));
+        return verdict with { Rollouts = [service], ShowsInstances = false };
+    }
+
+    /// <summary>For all services of a list.</summary>
+    public WaitVerdict OfList(PlacementState state, int expected)
+    {
+        foreach (var service in state.Services.Where(it => it.Rollout?.Summary is { From.Length: > 0, Phase: not RolloutPhase.Done }))
+            _numbers.TryAdd(service.Name, service.Rollout.Summary.Number);
+        return (Judge(state) ?? WaitVerdict.OfServices(state, expected)) with { Rollouts = Awaited(state) };
+    }
+
+    private static bool IsUnderWay(ServiceState service) => service.Rollout.Summary.Phase is RolloutPhase.Rolling or RolloutPhase.Reverting;
+
+    private List<ServiceState> Awaited(PlacementState state) => [.. state.Services.Where(it => it.Rollout is not null && _numbers.ContainsKey(it.Name)).OrderByDescending(IsUnderWay)];
+
+    // Null once no rollout is left to wait for.
+    private WaitVerdict? Judge(PlacementState state)
+    {
+        var moving = Awaited(state).FindAll(service => IsUnderWay(service) && service.Rollout.Summary.From.Length > 0);
+        var problem = state.Services.Select(RolloutText.Refusal).Concat(Awaited(state).Select(FindProblem)).FirstOrDefault(text => text is not null);
+        return problem is null && moving.Count == 0 ? null : new WaitVerdict(false, string.Join("; ", moving.Select(RolloutText.Brief))) { Problem = problem, HasOwnDeadline = true };
+    }
+
+    private string? FindProblem(ServiceState service) => service.Rollout switch
+    {
+        { Summary: var later } when later.Number != _numbers[service.Name] => $"Another update of {service.Name}, to {later.To}, has superseded this one. See 'crux update history {service.Name}'.",
+        { State: RolloutStates.Stalled } rollout => $"The update of {service.Name} is stalled: {rollout.WaitsFor}. It goes on if that changes; see 'crux why {service.Name}'.",
+        { Summary: { Phase: RolloutPhase.Reverted } summary } when !isRevertWanted => $"The update to {summary.To} was reverted: {summary.Reason}.",
+        { UnknownNodes: [_, ..] nodes } when !IsUnderWay(service) =>
+            $"All reachable nodes run {service.Instance}, but it is unknown what runs on {string.Join(", ", nodes)}. A node that returns is brought up to date; see 'crux members'.",
+        _ => null,
+    };
+}

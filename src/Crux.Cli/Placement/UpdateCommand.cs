@@ -1,0 +1,87 @@
+using System.CommandLine;
+using Crux.Cli.Files;
+using Crux.Cli.Overlay;
+using Crux.Node.Systems;
+using Crux.Placement;
+using Crux.Placement.Lists;
+using Crux.Placement.Muster;
+using Google.Protobuf;
+
+namespace Crux.Cli.Placement;
+
+/// <summary><c>crux update NAME</c>: rolls a published instance out in place of the one that runs.</summary>
+internal static class UpdateCommand
+{
+    public static Command Create(Terminal terminal, GlobalOptions options)
+    {
+        var name = new Argument<string?>("API") { Description = "A service, or 'fulcrum' for the daemon on every node", Arity = ArgumentArity.ZeroOrOne };
+        var to = new Option<string?>("--to") { Description = "The instance to run, which may be an older one. Default: the newest published", HelpName = "INSTANCE" };
+        var waiting = new Waiting("the update is done");
+        var command = new TaughtCommand("update", "Rolls out a new version of a service, and reverts it if it fails.")
+        {
+            Arguments = { name },
+            Options = { to, options.Believe },
+            Examples =
+            [
+                ("crux update web1 --wait", "after 'crux publish ./out --as web1_4'"),
+                ("crux update status web1", "how far it is"),
+                ("crux update revert web1 --wait", "back to the version before"),
+                ("crux update fulcrum --wait", "Crux itself, node by node"),
+            ],
+        };
+        waiting.AddTo(command);
+        foreach (var verb in UpdateVerbs.Create(terminal, options))
+            command.Add(verb);
+        command.Validators.Add(result =>
+        {
+            if (string.IsNullOrEmpty(result.GetValue(name)))
+                result.AddError("Name a service, or one of status, pause, resume, promote, revert and history");
+        });
+        command.SetAction(PlacementClient.Action(terminal, options, (client, stop) =>
+        {
+            var (run, keyPath) = (client.Run, client.Run.Parsed.GetValue(options.OperatorKey));
+            return run.Parsed.GetValue(name) == FulcrumUpdate.Name
+                ? FulcrumUpdate.StartAsync(run, client.Node, keyPath, run.Parsed.GetValue(to), waiting.LimitOf(run), stop)
+                : StartAsync(client, run.Parsed.GetValue(name)!, run.Parsed.GetValue(to), keyPath, waiting, stop);
+        }));
+        return command;
+    }
+
+    private static async Task<int> StartAsync(PlacementClient client, string name, string? to, string? keyPath, Waiting waiting, CancellationToken cancellationToken)
+    {
+        if (string.IsNullOrEmpty(keyPath))
+            throw new Failure(ExitCode.Usage, $"This needs an operator key: name it with --operator-key FILE or {GlobalOptions.OperatorKeyVariable}.");
+        using var key = OperatorOrders.Read(keyPath);
+        var (list, running) = (await client.GetListsAsync("", cancellationToken)).SelectMany(it => it.Instances.Select(instance => (it, InstanceName.Parse(instance)))).FirstOrDefault(it => it.Item2.Api == name);
+        if (list is null)
+            throw new Failure(ExitCode.No, $"No list runs '{name}'. {(InstanceName.TryParse(name, out var meant, out _) ? $"Did you mean 'crux update {meant.Api} --to {name}'?" : "'crux lists' shows what the lists run.")}");
+        var published = (await MusterLookup.ListAsync(client.Node, new ListMusterRequest { Api = name }, cancellationToken)).Select(it => InstanceName.Parse(it.Record.Instance)).OrderDescending().ToList();
+        var wanted = Choose(running, to, published);
+        var record = await MusterLookup.FindAsync(client.Node, keyPath, wanted.ToString(), cancellationToken) ?? throw new Failure(ExitCode.No, $"{wanted} was just removed. See 'crux muster {name}'.");
+        var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
+        var body = new UpdateBody { Version = ListFormat.Version, List = list.Hash, Artifact = ListFormat.ArtifactOf(record), Newest = published[0].ToString() };
+        var document = SignedDocument.Sign(key, ListFormat.UpdateKind, $"{flock.Bloc}/{flock.Flock}", body.ToByteArray());
+        var reply = await client.Calls.UpdateAsync(new ApplyRequest { Document = ByteString.CopyFrom(document) }, client.Options(cancellationToken));
+        var watched = new StateRequest { Service = name };
+        await Waiting.DemandTakenAsync(client, reply, watched, cancellationToken);
+        reply.Changed = !wanted.Equals(running);
+        var done = reply.Changed ? $"Updating {name} from {running} to {wanted}." : $"{name} is already set to run {wanted}.";
+        return await waiting.FinishAsync(client, reply, done, waiting.IsAsked(client.Run), watched, new RolloutWait(isRevertWanted: false).OfUpdate, cancellationToken);
+    }
+
+    /// <param name="published">The newest first.</param>
+    internal static InstanceName Choose(InstanceName running, string? to, List<InstanceName> published)
+    {
+        const int MaxNamed = 5;
+        if (published.Count == 0)
+            throw new Failure(ExitCode.No, $"Nothing is published for {running.Api}. Run 'crux publish PATH --as {running.Api}_VERSION'; an installed program is changed with 'crux apply'.");
+        if (to is not null)
+        {
+            return published.Find(instance => instance.ToString() == to || instance.Version == to)
+                ?? throw new Failure(ExitCode.No, $"'{to}' is not a published instance of {running.Api}; nothing was changed. Publish it first, or choose one of {string.Join(", ", published.Take(MaxNamed))}.");
+        }
+        return published[0].CompareTo(running) < 0
+            ? throw new Failure(ExitCode.No, $"The newest published instance, {published[0]}, is older than {running}; nothing was changed. To go back to it, add --to {published[0]}.")
+            : published[0];
+    }
+}

@@ -1,0 +1,58 @@
+using Crux.Khan.Model;
+using Crux.Picket;
+
+namespace Crux.Placement.Lists;
+
+/// <summary>Maps one statement's block to what picket runs. It sets only what the block says.</summary>
+internal sealed class SpecMapper(ManifestBinder binder)
+{
+    /// <summary>The secrets that the block names.</summary>
+    public SortedSet<string> Secrets { get; } = new(StringComparer.Ordinal);
+
+    public InstanceSpec Map(ProgramSettings program, ListArtifact artifact) => new()
+    {
+        Instance = artifact.Instance,
+        Artifact = artifact.Checksum,
+        Command = { new Template { Parts = { new TemplatePart { Literal = program.Executable ?? artifact.Exec } } }, program.Arguments.Select(ToTemplate) },
+        Function = program.Executable is null ? artifact.Function : "",
+        SelfRegistering = program.Executable is null && artifact.SelfRegistering,
+        Environment = { program.Environment.OrderBy(it => it.Name, StringComparer.Ordinal).Select(it => new Variable { Name = it.Name, Value = ToTemplate(it.Value) }) },
+        Ports = { program.Ports.Select(port => new PortSpec { Name = port.Name, Number = port.Number }) },
+        Check = program.Check is { } check ? ToSpec(check) : null,
+        CpuMillis = program.CpuMillis,
+        MemoryBytes = program.MemoryBytes,
+        Restart = Enum.Parse<RestartPolicy>(program.Restart.ToString()),
+        StopWithinMs = (int)program.StopWithin.TotalMilliseconds,
+        Exclusive = program.IsExclusive,
+    };
+
+    /// <summary>A copy of <paramref name="spec"/> with the plaintext of its secrets.</summary>
+    public static InstanceSpec Reveal(InstanceSpec spec, IReadOnlyDictionary<string, string> secrets)
+    {
+        spec = spec.Clone();
+        foreach (var part in spec.Environment.SelectMany(variable => variable.Value.Parts))
+        {
+            if (SecretOf(part) is { } name)
+                part.Literal = secrets[name];
+        }
+        return spec;
+    }
+
+    private static string? SecretOf(TemplatePart part) => part.Variable.StartsWith(TemplateText.SecretPrefix, StringComparison.Ordinal) ? part.Variable[TemplateText.SecretPrefix.Length..] : null;
+
+    private CheckSpec ToSpec(HealthCheck check) => new()
+    {
+        Kind = Enum.Parse<CheckKind>(check.Kind, ignoreCase: true),
+        Port = check.Port,
+        Path = check.Path,
+        Command = { check.Command.Select(ToTemplate) },
+        PeriodMs = (int)check.Period.TotalMilliseconds,
+    };
+
+    private Template ToTemplate(TemplateText text)
+    {
+        var template = new Template { Parts = { binder.Bind(text).Parts.Select(part => part.IsVariable ? new TemplatePart { Variable = part.Text } : new TemplatePart { Literal = part.Text }) } };
+        Secrets.UnionWith(template.Parts.Select(SecretOf).OfType<string>());
+        return template;
+    }
+}

@@ -1,0 +1,52 @@
+using Crux.Khan.Model;
+using Crux.Khan.Planning;
+using Crux.Placement.Lists;
+using Crux.Placement.Rollouts;
+
+namespace Crux.Placement.Proctor;
+
+/// <summary>What proctor knows of one service at one step.</summary>
+/// <param name="Instances">Its assignments, the newest first.</param>
+internal sealed record ServiceFacts(Intent Intent, ServiceVersions Versions, ServicePlan Plan, IReadOnlyList<PlacedInstance> Instances, IReadOnlyDictionary<NodeId, NodeRecord> Nodes)
+{
+    private readonly ILookup<int, PlacedInstance> _byIndex = Instances.ToLookup(instance => instance.Assignment.Index);
+
+    /// <summary>Its assignments that may have a process, those that are being stopped included.</summary>
+    public required IEnumerable<Assignment> Live { get; init; }
+
+    /// <summary>By index, the nodes on which an instance is no longer assigned and not stopped yet.</summary>
+    public required ILookup<int, NodeId> Leaving { get; init; }
+
+    /// <summary>The nodes that are not to be asked again yet, with their reasons.</summary>
+    public required Dictionary<NodeId, string> Refusals { get; init; }
+
+    /// <summary>Whether a node has just refused the version before the effective one.</summary>
+    public bool IsPreviousRefused { get; init; }
+
+    /// <summary>The <c>after</c> condition that does not hold, in words; null if all do.</summary>
+    public string? Unmet { get; init; }
+
+    /// <summary>The version that should run.</summary>
+    public ListedService Service => Versions.Effective!;
+
+    public UpdatePolicy Policy => Plan.Service.Program.Update;
+
+    public IEnumerable<PlacedInstance> At(int index) => _byIndex[index];
+
+    public bool IsNew(PlacedInstance instance) => instance.Assignment.Digest == Service.Digest;
+
+    public bool IsDraining(NodeId node) => Intent.Drains.ContainsKey(node);
+
+    /// <summary>The instance that is all that a slot asks for; null if there is none.</summary>
+    public PlacedInstance? Newcomer(Slot slot) =>
+        At(slot.Index).FirstOrDefault(instance => instance.Node == slot.Node && IsNew(instance) && instance.Assignment.Restart >= Intent.Restarts.GetValueOrDefault(Service.Name));
+
+    /// <summary>Whether a node has said that it has the program's files.</summary>
+    public bool Holds(NodeId node) => Nodes[node].AwaySince is null && (Service.Artifact.Checksum.Length == 0 || FetchResult(node) == "");
+
+    /// <summary>See <see cref="DeanReport.Fetched"/>; null while the node is fetching.</summary>
+    public string? FetchResult(NodeId node) => Nodes[node].Report.Fetched.GetValueOrDefault(Service.Artifact.Checksum);
+
+    public RolloutFailure Blame(PlacedInstance instance, string problem) =>
+        new($"{Service.Name}.{instance.Assignment.Index} on {Nodes[instance.Node].Inventory.Name} {problem.TrimEnd('.')}", instance.Assignment.Id, Nodes[instance.Node].Inventory.Name);
+}
