@@ -17,8 +17,8 @@ internal sealed class OverlaysService(OverlaySystem system, NodeContext node) : 
         DemandOlder((await system.Rollouts.ReadAsync(token)).Rollout);
         var members = node.View.Current.Members;
         await CheckAsync(request.Order, responseStream, token);
-        if (node.View.Current.Members.Count(CoordinatorDriver.HasOverlays) < Quorum.Redundant)
-            await responseStream.WriteAsync(new CheckProgress { Warning = "With fewer than three nodes, group info is unavailable while its only keeper restarts. If it has three keepers, the update waits for them." }, token);
+        if ((await Store.KeeperQuery.ListAsync(node, token)).Count == 1)
+            await responseStream.WriteAsync(new CheckProgress { Warning = "Group info is unavailable while its only keeper restarts. A flock of three nodes avoids that." }, token);
         await system.Rollouts.ChangeAsync(rollout => DemandOlder(rollout).Supersede(request.Order, node.View.Current.Members.UnionBy(members, member => member.Id)), token);
 
         OverlayRollout DemandOlder(OverlayRollout stored) => FindProblem(stored.Order) is null && OverlayRules.Read(stored.Order)!.Sequence >= OverlayRules.Read(request.Order)!.Sequence
