@@ -21,6 +21,8 @@ internal sealed class Caller : IDisposable
     private readonly ConcurrentDictionary<string, long> _servedBy = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<string> _problems = new();
     private readonly MeterListener _meter = new();
+    // Bucket N counts the calls that took about 1.1 to the Nth microseconds.
+    private readonly long[] _latencies = new long[200];
     private readonly bool _register;
     private readonly TimeSpan _pause;
     private readonly long _limit;
@@ -60,6 +62,7 @@ internal sealed class Caller : IDisposable
         await Task.Yield();
         while (!stopping.IsCancellationRequested && Interlocked.Increment(ref _begun) <= _limit)
         {
+            var start = Stopwatch.GetTimestamp();
             try
             {
                 var options = new CallOptions(deadline: DateTime.UtcNow + (Volatile.Read(ref _firstAnswerAt) == 0 ? FirstCallDeadline : CallDeadline));
@@ -74,6 +77,7 @@ internal sealed class Caller : IDisposable
                 Count(problem);
             }
             Interlocked.Increment(ref _calls);
+            Interlocked.Increment(ref _latencies[(int)Math.Clamp(Math.Log(Stopwatch.GetElapsedTime(start).TotalMicroseconds, 1.1), 0, _latencies.Length - 1)]);
             if (_pause > TimeSpan.Zero)
                 await Task.Delay(_pause, CancellationToken.None);
         }
@@ -114,6 +118,7 @@ internal sealed class Caller : IDisposable
                 switches = Interlocked.Read(ref _switches),
                 firstAnswerAt = Interlocked.Read(ref _firstAnswerAt),
                 servedBy = new SortedDictionary<string, long>(_servedBy, StringComparer.Ordinal),
+                latencies = _latencies,
                 problems = _problems.ToArray(),
             });
         Console.Out.Write(line + "\n");

@@ -50,7 +50,7 @@ static int Usage()
         Usage: echo --bind IP:PORT
                listen --bind IP:PORT
                ping --to IP:PORT
-               serve --socket PATH --instance NAME --name NODE
+               serve --socket PATH --instance NAME --name NODE [--broken INSTANCE,...]
                call --socket PATH --selector NAME [--method table|register] [--loops N] [--calls N] [--pause-ms N]
                find --socket PATH --selector API --loops N --calls N
                attack --socket PATH --selector API --peers IP:PORT --node-key PATH [--handshakes N] [--frames N] [--cpu-percent N]

@@ -13,9 +13,18 @@ internal sealed class CruxRunner(string program, TourFlock flock, Story story)
         story.Quote(await RunAsync(cancel, arguments));
     }
 
+    /// <summary>The same for a command that must exit with 1.</summary>
+    public async Task ShowFailureAsync(CancellationToken cancel, params string[] arguments)
+    {
+        story.Say($"$ crux {string.Join(' ', arguments)}");
+        story.Quote(await RunAsync(expected: 1, arguments, cancel));
+    }
+
     /// <summary>Returns the command's output.</summary>
     /// <exception cref="TourBrokeException">It failed.</exception>
-    public async Task<string> RunAsync(CancellationToken cancel, params string[] arguments)
+    public Task<string> RunAsync(CancellationToken cancel, params string[] arguments) => RunAsync(expected: 0, arguments, cancel);
+
+    private async Task<string> RunAsync(int expected, string[] arguments, CancellationToken cancel)
     {
         var info = new ProcessStartInfo(program, ["--socket", flock.Up.Last().Socket, "--operator-key", flock.OperatorKeyPath, "--timeout", "60s", .. arguments])
         {
@@ -28,7 +37,7 @@ internal sealed class CruxRunner(string program, TourFlock flock, Story story)
         {
             var (output, error) = (crux.StandardOutput.ReadToEndAsync(cancel), crux.StandardError.ReadToEndAsync(cancel));
             await crux.WaitForExitAsync(cancel);
-            return crux.ExitCode == 0 ? await output : throw new TourBrokeException($"'crux {arguments[0]}' ended with {crux.ExitCode}: {await output} {await error}");
+            return crux.ExitCode == expected ? await output : throw new TourBrokeException($"'crux {arguments[0]}' ended with {crux.ExitCode}: {await output} {await error}");
         }
         finally
         {

@@ -7,6 +7,7 @@ namespace Crux.Daemon.Tour;
 internal sealed class OperatorActs(string samples, CruxRunner crux, TourFlock flock, Story story)
 {
     private const string Clock = "#!/bin/sh\nwhile :; do echo \"$1 says it is $(date +%T)\"; sleep 1; done\n";
+    private const string Broken = "#!/bin/sh\necho 'galumph: the setting DATABASE is missing' >&2\nexit 1\n";
 
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(500);
 
@@ -51,7 +52,17 @@ internal sealed class OperatorActs(string samples, CruxRunner crux, TourFlock fl
     public async Task UpdateAsync(string instance, CancellationToken cancel)
     {
         await PublishAsync(instance, cancel);
-        await crux.ShowAsync(cancel, "apply", "shop.khan", "--wait");
+        await crux.ShowAsync(cancel, "update", "galumph2", "--wait");
+    }
+
+    public async Task RevertAsync(CancellationToken cancel)
+    {
+        await File.WriteAllTextAsync(Path.Combine(flock.Directory, "broken.sh"), Broken, cancel);
+        await crux.ShowAsync(cancel, "publish", "./broken.sh", "--as", "galumph2_5");
+        await crux.ShowFailureAsync(cancel, "update", "galumph2", "--wait");
+        if (!(await crux.RunAsync(cancel, "update", "status", "galumph2", "--json")).Contains("\"state\":\"reverted\"", StringComparison.Ordinal))
+            throw new TourBrokeException("The broken build was not reverted.");
+        story.Held("The flock reverted the update by itself, and the command exited with 1");
     }
 
     /// <summary>Whether the living nodes serve all that the list asks of them.</summary>

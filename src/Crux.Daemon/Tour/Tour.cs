@@ -77,6 +77,8 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
         }
         await ActAsync("call", "A client calls by name", () => CallAsync(flock, cancel));
         await ActAsync("update", $"{Second} starts", () => UpdateAsync(flock, acts, cancel));
+        if (acts is not null)
+            await ActAsync("revert", "A broken build is rolled out", () => acts.RevertAsync(cancel));
         if (options.LosesLeader)
         {
             await ActAsync("lose the leader", "The leader's machine dies", () => LoseLeaderAsync(flock, cancel));

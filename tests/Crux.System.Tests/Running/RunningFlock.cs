@@ -53,7 +53,7 @@ internal sealed class RunningFlock(LabFlock flock) : IAsyncDisposable
     }
 
     public LabProcess StartCrux(params string[] arguments) =>
-        flock.Lab.Start($"crux{++_commands}", Programs.CruxCli, ["--socket", Asked.Socket, "--operator-key", flock.Lab.Directory.In("lab.operator"), "--timeout", "60s", .. arguments]);
+        flock.Lab.Start($"crux{Interlocked.Increment(ref _commands)}", Programs.CruxCli, ["--socket", Asked.Socket, "--operator-key", flock.Lab.Directory.In("lab.operator"), "--timeout", "60s", .. arguments]);
 
     public async Task<List<ShownInstance>> PsAsync(params string[] arguments) => Read(await CruxAsync(["ps", "--json", .. arguments])).Instances;
 

@@ -21,7 +21,7 @@ public sealed class RunningTourTests
             Figure.Note(tour.Process.Out);
             Assert.True(tour.Summary.GetProperty("ok").GetBoolean(), tour.Process.Out);
             Assert.Equal(
-                ["power on", "seal", "publish", "register", "call", "update", "lose the leader", "move"],
+                ["power on", "seal", "publish", "register", "call", "update", "revert", "lose the leader", "move"],
                 tour.Summary.GetProperty("acts").EnumerateArray().Select(act => act.GetProperty("act").GetString()));
 
             var exports = tour.Process.Out.Split('\n').Single(line => line.Contains("export ")).Trim().Split(' ')[1..];
