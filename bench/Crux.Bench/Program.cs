@@ -36,6 +36,7 @@ Bench[] benches =
     Starved.Bench,
     EtcdContest.Bench,
     PlacementContest.Bench,
+    UpdateContest.Bench,
 ];
 var chosen = args.Length == 0 ? benches : [.. benches.Where(bench => args.Contains(bench.Name))];
 if (chosen.Length == 0 || args.Any(name => benches.All(bench => bench.Name != name)))

@@ -33,10 +33,11 @@ internal sealed class CruxScheduler(LabFlock flock) : IScheduler
             await node.Host.Start("stop-all", Programs.Fulcrum, ["launcher", "--state", node.StateDirectory, "--stop-all"]).WaitForExitAsync(PlacementContest.Limit, CancellationToken.None);
     }
 
-    private async Task CruxAsync(string[] arguments, CancellationToken cancellationToken)
+    public async Task<string> CruxAsync(string[] arguments, CancellationToken cancellationToken, int expected = 0)
     {
         var crux = flock.Nodes[0].Crux([.. arguments, "--operator-key", flock.Lab.Directory.In("lab.operator")]);
-        if (await crux.WaitForExitAsync(PlacementContest.Limit, cancellationToken) != 0)
+        if (await crux.WaitForExitAsync(PlacementContest.Limit, cancellationToken) != expected)
             throw new InvalidOperationException(crux.Story);
+        return crux.Out;
     }
 }

@@ -105,7 +105,7 @@ internal sealed class NomadScheduler(NetLab lab, string program) : IScheduler
         }
         """;
 
-    private async Task<LabProcess> NomadAsync(string[] arguments, CancellationToken cancellationToken)
+    public async Task<LabProcess> NomadAsync(string[] arguments, CancellationToken cancellationToken)
     {
         var nomad = lab.Hosts[0].Start("nomad", program, arguments, new Dictionary<string, string> { ["NOMAD_ADDR"] = $"http://{lab.Hosts[0].Address}:4646" });
         await nomad.WaitForExitAsync(PlacementContest.Limit, cancellationToken);

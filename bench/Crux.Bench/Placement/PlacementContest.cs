@@ -48,7 +48,7 @@ internal static class PlacementContest
         ];
     }
 
-    private static Row Ratio(string what, double crux, double nomad, string unit, double aim) =>
+    public static Row Ratio(string what, double crux, double nomad, string unit, double aim) =>
         new(what, Invariant($"{crux / nomad:0.000}x Nomad's: {crux:0.00} {unit} against {nomad:0.00} {unit}"), Invariant($"<= {aim}x"), crux / nomad <= aim);
 
     private static async Task<Figures> MeasureAsync(IScheduler scheduler, IReadOnlyList<LabHost> hosts, CancellationToken cancellationToken)
@@ -118,7 +118,7 @@ internal static class PlacementContest
     private static long PssKb(int pid) =>
         long.Parse(File.ReadLines($"/proc/{pid}/smaps_rollup").First(line => line.StartsWith("Pss:", StringComparison.Ordinal))[4..^2], CultureInfo.InvariantCulture);
 
-    private static void Kill(IReadOnlyList<LabHost> hosts)
+    public static void Kill(IReadOnlyList<LabHost> hosts)
     {
         // The daemons first, so that none is left to start a process again.
         foreach (var (pid, _) in ProcessesOn(hosts).OrderBy(it => it.IsSleep))
