@@ -248,10 +248,11 @@ public sealed class ProctorTests
         var flock = Started(2, Web);
         var pids = flock.Pids("web1");
         using var stranger = OperatorKey.Create();
-        flock.Write(IntentKeys.Lists + "shop", SimulatedFlock.Sign(Web.Replace("/web", "/miner"), stranger));
+        flock.Write(IntentKeys.Lists + "shop", SimulatedFlock.Sign(Web.Replace("/web", "/miner") + Ledger, stranger));
         flock.Run(30);
         Assert.Equal(pids, flock.Pids("web1"));
-        Assert.Contains("belongs to no operator", flock.Rollout.Summary.Reason);
+        Assert.Contains("belongs to no operator", flock.State.Services[0].Refusal);
+        Assert.Contains("belongs to no operator", flock.State.Services[1].RefusedChange);
     }
 
     [Fact]

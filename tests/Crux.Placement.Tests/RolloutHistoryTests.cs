@@ -34,12 +34,14 @@ public sealed class RolloutHistoryTests
             Assert.True(running.All(status => status.Instance == summary.To) && !broken.Contains(summary.To), $"Seed {seed}: done with {flock.Versions}. {flock.State}");
         };
         flock.Run(1);
-        for (var round = 0; round < 16; round++)
+        for (var round = 0; round < 12; round++)
         {
             var node = flock.Nodes[random.Next(4)];
             Action[] events =
             [
-                Update, Update, Update, Heal, Heal, Heal,
+                Update, Update, Heal, Heal,
+                () => Interrupt(() => node.IsConnected = false),
+                () => Interrupt(() => node.IgnoresStop = true),
                 () => node.IsConnected = false,
                 () => node.IsReeveStuck = true,
                 () => node.IgnoresStop = true,
@@ -66,6 +68,19 @@ public sealed class RolloutHistoryTests
             flock.Update(++version, program);
             if (program is "crash" or "hang" or "missing")
                 broken.Add($"web1_{version}");
+        }
+
+        // One fault at a random step of a rollout that has the time to end.
+        void Interrupt(Action fault)
+        {
+            Heal();
+            flock.Run(1);
+            Update();
+            flock.Run(random.Next(1, 12));
+            fault();
+            if (random.Next(2) == 0)
+                flock.ReplaceProctor();
+            flock.Run(50);
         }
 
         void Heal()

@@ -73,11 +73,12 @@ public sealed class RolloutTests
     [InlineData("hang", "no progress for 20 s: web1.0 on n1 is starting")]
     [InlineData("sicken", "is unhealthy")]
     [InlineData("fail", "answered 10 of 30 calls with an error")]
-    [InlineData("freeze", "has answered none of its calls")]
+    [InlineData("freeze", "has not answered all of its first calls")]
+    [InlineData("quit", "exited with 0")]
     [InlineData("missing", "n1 refused it: No such program")]
     public void A_broken_build_is_reverted_and_no_old_instance_is_touched(string program, string reason)
     {
-        var flock = Started(block: "deadline 20s");
+        var flock = Started(block: "deadline 20s\nport http");
         var pids = flock.Pids("web1");
         flock.Invariant = () => AssertOffersServe(flock, 4);
         flock.Update(2, program);
@@ -148,6 +149,33 @@ public sealed class RolloutTests
     }
 
     [Fact]
+    public void An_unhealthy_old_instance_does_not_hold_a_revert_up()
+    {
+        var flock = Started();
+        flock.Update(2);
+        flock.RunUntil(() => flock.Versions == "11122");
+        flock.Nodes[3].Sick = flock.Nodes[3].Running.Single().Id;
+        flock.Control("revert");
+        flock.RunUntil("reverted");
+        Assert.Equal("1111", flock.Versions);
+    }
+
+    [Fact]
+    public void An_exclusive_service_fails_over_during_a_pause_and_can_become_several()
+    {
+        var flock = Started("x1", "exclusive");
+        flock.Update(2);
+        flock.RunUntil(() => flock.Versions == "2");
+        flock.Control("pause");
+        flock.Write(IntentKeys.Drains + flock.Nodes[0].Id, []);
+        flock.Run(20);
+        Assert.Equal("n2", flock.Where("web1"));
+        flock.Apply("run web1 x4");
+        flock.RunUntil("done");
+        Assert.Equal("1111", flock.Versions);
+    }
+
+    [Fact]
     public void A_cut_off_node_holds_no_wave_up_and_is_unknown_until_it_returns_even_to_the_next_leader()
     {
         var flock = Started();
@@ -200,8 +228,19 @@ public sealed class RolloutTests
         Assert.StartsWith("web1_2 is built for arm64, and n1 is x64.", flock.State.Services[0].RefusedChange);
         using var stranger = OperatorKey.Create();
         flock.Update(SimulatedFlock.Build(3), key: stranger);
-        flock.RunUntil("reverted");
-        Assert.Contains("belongs to no operator", flock.Rollout.Summary.Reason);
+        flock.Run(10);
+        Assert.Contains("belongs to no operator", flock.State.Services[0].RefusedChange);
+
+        // A stolen leader skips that check, so each dean makes it too.
+        var forged = flock.Proctor.Catalog.Services["web1"].Requested;
+        var share = new Share
+        {
+            Epoch = 9,
+            Assignments = { new Assignment { Service = "web1", Digest = forged.Digest } },
+            Lists = { Document.BytesOf(forged.Sources.List) },
+            Supplements = { new Supplement { Service = "web1", Artifact = Document.BytesOf(forged.Sources.Artifact) } },
+        };
+        Assert.Contains("belongs to no operator", flock.Nodes[0].Dean.Share!.Take(share, SimulatedFlock.Signatures)!.Refused.Single().Reason);
     }
 
     [Fact]
@@ -244,7 +283,8 @@ public sealed class RolloutTests
         flock.Run(10);
         Assert.Contains("manifest.copies, which is not a count", flock.State.Services[0].RefusedChange);
         flock.SetManifest("copies=4 racks=r0,r1 mode=stolen", app: "other1");
-        flock.RunUntil("reverted");
+        flock.Run(10);
+        Assert.Contains("nodes refuse the manifest", flock.State.Services[0].RefusedChange);
         flock.SetManifest("copies=4 racks=r0,r1 mode=a");
         flock.Update(2, "crash");
         flock.RunUntil("reverted");

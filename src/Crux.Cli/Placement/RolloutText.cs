@@ -25,7 +25,7 @@ internal static class RolloutText
     {
         var (rollout, summary) = (service.Rollout, service.Rollout.Summary);
         yield return $"{service.Name}: {Versions(summary)}, {rollout.State}{(summary.Phase is RolloutPhase.Reverting or RolloutPhase.Reverted ? $" to {summary.From}" : "")}";
-        foreach (var (title, count) in RungTitles.Zip(rollout.Rungs))
+        foreach (var (title, count) in RungTitles.Zip(rollout.Rungs).Where(_ => summary.Phase != RolloutPhase.Reverted))
             yield return $"  {title,-12}{new string('█', BarWidth * count / Math.Max(1, rollout.Instances)).PadRight(BarWidth, '░')} {count}/{rollout.Instances}";
         if (rollout.UnknownNodes.Count > 0)
             yield return $"  {"unknown",-12}{string.Join(", ", rollout.UnknownNodes)}";

@@ -4,7 +4,8 @@ using Crux.Placement.Rollouts;
 namespace Crux.Cli.Placement;
 
 /// <summary>Judges the rollouts that one command waits for. It remembers them, so that a later one is not taken for the command's own.</summary>
-internal sealed class RolloutWait(bool isRevertWanted)
+/// <param name="wanted">The instance that the command asked for, if it named one.</param>
+internal sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
 {
     private readonly Dictionary<string, long> _numbers = [];
 
@@ -14,8 +15,8 @@ internal sealed class RolloutWait(bool isRevertWanted)
         if (state.Services is not [{ Rollout: { } rollout } service])
             return new WaitVerdict(false, "") { Problem = "No list runs the service any more. See 'crux lists'." };
         _numbers.TryAdd(service.Name, rollout.Summary.Number);
-        // A first start has no way back, so a crash would otherwise show only at the deadline.
-        var verdict = Judge(state) ?? (IsUnderWay(service)
+        // A first start or a revert has no way back, so its instances are judged here.
+        var verdict = Judge(state) ?? (IsUnderWay(service) || service.Ready < service.Wanted
             ? WaitVerdict.OfServices(state, 1) with { IsDone = false }
             : new WaitVerdict(true, $"{service.Ready} of {service.Wanted} serve {service.Instance}"));
         return verdict with { Rollouts = [service], ShowsInstances = false };
@@ -43,7 +44,7 @@ internal sealed class RolloutWait(bool isRevertWanted)
 
     private string? FindProblem(ServiceState service) => service.Rollout switch
     {
-        { Summary: var later } when later.Number != _numbers[service.Name] => $"Another update of {service.Name}, to {later.To}, has superseded this one. See 'crux update history {service.Name}'.",
+        { Summary: var later } when later.Number != _numbers[service.Name] || later.To != (wanted ?? later.To) => $"Another update of {service.Name}, to {later.To}, has superseded this one. See 'crux update history {service.Name}'.",
         { State: RolloutStates.Stalled } rollout => $"The update of {service.Name} is stalled: {rollout.WaitsFor}. It goes on if that changes; see 'crux why {service.Name}'.",
         { Summary: { Phase: RolloutPhase.Reverted } summary } when !isRevertWanted => $"The update to {summary.To} was reverted: {summary.Reason}.",
         { UnknownNodes: [_, ..] nodes } when !IsUnderWay(service) =>

@@ -66,7 +66,7 @@ internal static class UpdateCommand
         await Waiting.DemandTakenAsync(client, reply, watched, cancellationToken);
         reply.Changed = !wanted.Equals(running);
         var done = reply.Changed ? $"Updating {name} from {running} to {wanted}." : $"{name} is already set to run {wanted}.";
-        return await waiting.FinishAsync(client, reply, done, waiting.IsAsked(client.Run), watched, new RolloutWait(isRevertWanted: false).OfUpdate, cancellationToken);
+        return await waiting.FinishAsync(client, reply, done, waiting.IsAsked(client.Run), watched, new RolloutWait(isRevertWanted: false, wanted.ToString()).OfUpdate, cancellationToken);
     }
 
     /// <param name="published">The newest first.</param>

@@ -175,6 +175,7 @@ internal sealed class BeatDriver(ReeveLink link, Task ready, ServiceReporter rep
                 reporter.Refused(string.Join("; ", answer.Refused));
                 continue;
             }
+            calls.IsWatched = answer.WantsCalls;
             if (answer.WantsCalls)
                 _callsWanted.TrySetResult();
             string instances;

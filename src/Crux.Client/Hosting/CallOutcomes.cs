@@ -11,15 +11,22 @@ internal sealed class CallOutcomes
     /// <summary>A caller's deadline ends a little before the server's copy of it, and arrives as a cancellation.</summary>
     private static readonly TimeSpan DeadlineSlack = TimeSpan.FromMilliseconds(100);
 
-    private long _finished, _failed, _open;
+    /// <summary>Only the calls that begin this soon after the first one count as open, so that a service with slow calls also gets to zero.</summary>
+    private const long FirstCallsMs = 1_000;
+
+    private long _finished, _failed, _open, _firstCallMs;
+
+    /// <summary>Whether an update is judging this process. A call then counts when it is aborted, even if its handler never returns.</summary>
+    public bool IsWatched { get; set; }
 
     public ServedCalls Totals => new() { Failed = Volatile.Read(ref _failed), Finished = Volatile.Read(ref _finished), Open = Volatile.Read(ref _open) };
 
     public async Task CountAsync(RequestDelegate next, HttpContext context)
     {
-        var type = context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method.Type;
-        var (open, hasReturned) = (type == MethodType.Unary ? 1 : 0, false);
+        var (isUnary, hasReturned) = (context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method.Type == MethodType.Unary, false);
+        var open = isUnary && IsAmongFirst() ? 1 : 0;
         Interlocked.Add(ref _open, open);
+        await using var abort = isUnary && IsWatched ? CountOnAbort(context) : default;
         try
         {
             await next(context);
@@ -27,11 +34,27 @@ internal sealed class CallOutcomes
         }
         finally
         {
-            Interlocked.Increment(ref _finished);
-            if (IsServerError(context, type == MethodType.Unary, hasReturned))
-                Interlocked.Increment(ref _failed);
+            if (abort == default || abort.Unregister())
+                Count(IsServerError(context, isUnary, hasReturned));
             Interlocked.Add(ref _open, -open);
         }
+    }
+
+    private CancellationTokenRegistration CountOnAbort(HttpContext context) => context.RequestAborted.Register(() => Count(IsServerError(context, isUnary: true, hasReturned: false)));
+
+    private bool IsAmongFirst()
+    {
+        var now = Environment.TickCount64;
+        if (_firstCallMs == 0)
+            Interlocked.CompareExchange(ref _firstCallMs, now, 0);
+        return now - _firstCallMs < FirstCallsMs;
+    }
+
+    private void Count(bool hasFailed)
+    {
+        Interlocked.Increment(ref _finished);
+        if (hasFailed)
+            Interlocked.Increment(ref _failed);
     }
 
     private static bool IsServerError(HttpContext context, bool isUnary, bool hasReturned)

@@ -124,7 +124,7 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
 
     private async Task StartAsync(InstanceSpec spec, CancellationToken cancellationToken)
     {
-        var refusal = "";
+        var (refusal, mayPass) = ("", false);
         try
         {
             var path = spec.Artifact.Length == 0 ? null : await _pastiche.FetchAsync(Checksum.Parse(spec.Artifact), cancellationToken);
@@ -136,8 +136,9 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
         catch (Exception problem) when (problem is IOException or SecretException or InstanceRefusedException or FormatException or UnauthorizedAccessException)
         {
             reporter.Refused(spec.Id, refusal = problem.Message);
+            mayPass = problem is SecretException || (problem is IOException && machine.Duties.Fetch.Contains(spec.Artifact));
         }
-        Update(() => machine.Started(spec.Id, refusal, node.Clock.Now()));
+        Update(() => machine.Started(spec.Id, refusal, node.Clock.Now(), mayPass));
     }
 
     private async Task<InstanceSpec> RevealAsync(InstanceSpec spec, CancellationToken cancellationToken)

@@ -72,10 +72,11 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
     }
 
     /// <param name="refusal">Why the instance could not be started; empty if it was.</param>
-    public void Started(string id, string refusal, Instant now)
+    /// <param name="mayPass">Whether the cause is outside this node, such as an election or a failed download.</param>
+    public void Started(string id, string refusal, Instant now, bool mayPass = false)
     {
         var delay = refusal.Length == 0 ? RetryDelay : TimeSpan.FromTicks(Math.Clamp(2 * _starts[id].Delay.Ticks, RetryDelay.Ticks, MaxRetryDelay.Ticks));
-        _starts[id] = new Attempt(now + delay, delay, refusal);
+        _starts[id] = new Attempt(now + delay, delay, refusal, mayPass);
     }
 
     /// <summary>Everything that the node runs, should run, refuses, or has recently stopped.</summary>
@@ -105,7 +106,7 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
     }
 
     // A machine that is shutting down, or whose launcher is restarting, must keep its share: proctor would take a refused instance away.
-    private bool MayPass(string id, bool hasRunHere) => hasRunHere && _starts.GetValueOrDefault(id)?.Delay < MaxRetryDelay;
+    private bool MayPass(string id, bool hasRunHere) => _starts.GetValueOrDefault(id) is { } attempt && (hasRunHere || attempt.MayPass) && attempt.Delay < MaxRetryDelay;
 
     private static string PendingReason(InstanceSpec spec) => spec.Artifact.Length > 0 ? "fetching its files" : "";
 
@@ -113,7 +114,7 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
         .Where(it => Statuses.Count(status => status.Phase is InstancePhase.Serving or InstancePhase.Exited && InstanceStates.ApiOf(status.Instance) == it.Service) < it.Count)
         .Select(it => $"waits for {it.Count} of {it.Service} to serve").FirstOrDefault();
 
-    private sealed record Attempt(Instant RetryAt = default, TimeSpan Delay = default, string Refusal = "")
+    private sealed record Attempt(Instant RetryAt = default, TimeSpan Delay = default, string Refusal = "", bool MayPass = false)
     {
         public bool IsRunning => RetryAt == Instant.Never;
     }

@@ -67,10 +67,8 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
         var (service, problem) = matches.FirstOrDefault((null, offered.Find(it => it.List.Name == assignment.List).Problem));
         if (problem is not null)
             return (null, $"The list '{assignment.List}' is refused: {problem}. An operator must apply it again.");
-        if (service?.Sources.Artifact is { } artifact && signatures.CheckArtifact(artifact) is { } unsigned)
-            return (null, $"The update to {service.Instance} is refused: {unsigned}. An operator must run 'crux update {service.Name}'.");
-        if (service?.Sources.Manifest is { } manifest && signatures.CheckManifest(manifest, service.Name) is { } forged)
-            return (null, $"The manifest of {service.Name} is refused: {forged}. An operator must change it, which signs it again.");
+        if (service is not null && signatures.CheckService(service) is { } unsigned)
+            return (null, $"All {unsigned}.");
         return (service, "No signed list describes this instance.");
     }
 }

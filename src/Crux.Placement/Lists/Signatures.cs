@@ -21,5 +21,12 @@ internal sealed class Signatures(string flockId, Func<Id128, OperatorRole> roleO
         _ => Unsigned,
     };
 
-    public string? CheckManifest(Document document, string service) => document.Manifest is { } manifest ? manifest.FindProblem(service, flockId, roleOf) : Unsigned;
+    /// <summary>For all documents of one version, with what to do.</summary>
+    public string? CheckService(ListedService service) =>
+        service.Sources.List is { } list && CheckList(list.List) is { } ofList ? $"nodes refuse the list '{service.List}': {ofList}. An operator must apply it again"
+        : service.Sources.Artifact is { } artifact && CheckArtifact(artifact) is { } ofArtifact ? $"nodes refuse {service.Instance}: {ofArtifact}. An operator must run 'crux update {service.Name} --to {service.Instance}'"
+        : service.Sources.Manifest is { } manifest && CheckManifest(manifest, service.Name) is { } ofManifest ? $"nodes refuse the manifest of {service.Name}: {ofManifest}. An operator must change it, which signs it again"
+        : null;
+
+    private string? CheckManifest(Document document, string service) => document.Manifest is { } manifest ? manifest.FindProblem(service, flockId, roleOf) : Unsigned;
 }

@@ -62,6 +62,8 @@ internal sealed class IntentWriter(NodeContext node)
             var record = stored?.Record?.Clone() ?? throw PlacementFault.Refused($"Proctor has not started {name} yet. See 'crux ps'.");
             if (record.Control(request) is { } problem)
                 throw PlacementFault.Refused(problem);
+            if (record.IsBackwards && new Catalog(intent, Signatures.Of(node)).Services[name].Previous is { } previous && Signatures.Of(node).CheckService(previous) is { } unsigned)
+                throw PlacementFault.Refused($"The earlier version can't be started, because {unsigned}. To go back, use 'crux update {name} --to {previous.Instance}'.");
             if (record.Equals(stored.Record))
                 return new IntentReply { Revision = stored.Revision };
             var outcome = await _store.CommitAsync(new([new(IntentKeys.Rollouts + name, stored.Revision)], [new(IntentKeys.Rollouts + name, record.ToByteArray())]), cancellationToken);

@@ -29,7 +29,7 @@ internal sealed class OverlaysService(OverlaySystem system, NodeContext node) : 
     public override async Task<OverlayStatus> Pause(OverlayQuery request, ServerCallContext context)
     {
         await system.Rollouts.ChangeAsync(
-            rollout => rollout.Phase is OverlayPhase.Running or OverlayPhase.Paused
+            rollout => rollout.IsActive() || rollout.Phase == OverlayPhase.Paused
                 ? new OverlayRollout(rollout) { Phase = OverlayPhase.Paused }
                 : throw PlacementFault.Refused("No update of fulcrum is running. See 'crux update status fulcrum'."),
             context.CancellationToken);

@@ -212,6 +212,9 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
     // With the other requests, because one list may make room for a service by shrinking another.
     private string? FindMisfit(ListedService next, IEnumerable<PlacedInstance> instances, Instant now)
     {
+        // Deans check too, but only after an instance that must stop first has stopped.
+        if (instances.Any() && signatures.CheckService(next) is { } unsigned)
+            return unsigned;
         var others = Catalog.Services.Values.Where(it => it.Name != next.Name).Select(it => it is { HasRequest: true, Requested.Problem: null } ? it.Requested : it.Effective);
         var input = InputFor([next, .. others.OfType<ListedService>()], now);
         return Fit.FindProblem(next, Planner.Plan(input).First(plan => plan.Service.Name == next.Name), input.Nodes, instances);

@@ -67,7 +67,8 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave)
     {
         if (current.IsReady)
             Ready++;
-        else
+        // An instance of the old version with troubles of its own must not hold a revert up.
+        else if (wave is null || current.Stage != TrafficStage.Active)
             _unavailable++;
         var stage = wave?.OnTrial.Contains(slot.Index) == true ? TrafficStage.Trial : TrafficStage.Active;
         Stages.Add((current, current.IsReady || wave is null ? stage : stage == TrafficStage.Trial && current.Report is not null ? TrafficStage.Staged : current.Stage));

@@ -22,7 +22,7 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
         if (cause == "manifest" && (record.Overruled || (before.Refusal.Length > 0 && FindProblem(versions, next) is not null))
             && WithManifest(before.Effective, release.Manifest) is { } stayed && catalog.Resolve(next.Name, stayed) is { } changed)
         {
-            (next, release) = (changed, stayed);
+            (next, release, record.Overruled) = (changed, stayed, true);
         }
         record.Refusal = FindProblem(versions, next) ?? "";
         if (record.Refusal.Length > 0)

@@ -87,7 +87,7 @@ internal sealed class RolloutTracker
         State.WaitsFor = record.Paused ? $"paused until 'crux update resume {facts.Service.Name}'"
             : passesAt == Instant.Never ? (_failure ?? fault)?.Reason ?? FindDelay(facts)
             : needsPromotion ? $"the canary serves until 'crux update promote {facts.Service.Name}'"
-            : $"wave {record.Wave + 1} is on trial for {Math.Max(0, Math.Ceiling((passesAt - now).TotalSeconds))} s more";
+            : $"wave {record.Wave + 1} is on trial for {Math.Max(1, Math.Ceiling((passesAt - now).TotalSeconds))} s more";
         return next;
     }
 
@@ -99,7 +99,7 @@ internal sealed class RolloutTracker
     private static RolloutFailure? FindFault(ServiceFacts facts, Reconciler step)
     {
         if (facts.Instances.LastOrDefault(it => facts.IsNew(it) && it.State != InstanceStates.Unknown && (!it.IsReady || TrialJudge.Hangs(it))) is { } slow)
-            return facts.Blame(slow, slow.IsReady ? "has answered none of its calls" : $"is {slow.State}{(slow.Report?.Status.Reason is { Length: > 0 } reason ? $": {reason}" : "")}");
+            return facts.Blame(slow, slow.IsReady ? "has not answered all of its first calls" : $"is {slow.State}{(slow.Report?.Status.Reason is { Length: > 0 } reason ? $": {reason}" : "")}");
         if (step.WaitsFor.Length > 0)
             return new RolloutFailure($"it waits for {step.WaitsFor.TrimEnd('.')}");
         return facts.Plan.Unplaced > 0 ? new RolloutFailure($"no node can take {facts.Plan.Unplaced} of its instances") : null;

@@ -25,17 +25,19 @@ internal sealed class TrialJudge(Acknowledgements reeves)
 
     private Dictionary<string, Observation> _observed = [];
     private double _oldErrorRate;
+    private bool _mustStayUp;
 
     public RolloutFailure? Observe(ServiceFacts facts, Instant now)
     {
         var old = facts.Instances.Where(it => it.Assignment.Digest == facts.Versions.Previous?.Digest).Select(it => it.Report?.Calls).OfType<CallReport>().ToList();
         _oldErrorRate = Math.Max(_oldErrorRate, old.Sum(calls => (double)calls.Failed) / Math.Max(1, old.Sum(calls => (double)calls.Finished)));
+        _mustStayUp |= facts.Instances.Any(it => !facts.IsNew(it) && it.IsServing) && (facts.Service.Artifact.SelfRegistering || facts.Plan.Service.Program is { Ports.Count: > 0 } or { Check: not null });
         var instances = facts.Instances.Where(facts.IsNew).DistinctBy(it => it.Assignment.Id).ToList();
         _observed = instances.ToDictionary(it => it.Assignment.Id, it => Next(_observed.GetValueOrDefault(it.Assignment.Id), it, now));
         return instances.Select(it => FindProblem(it, now) is { } problem ? facts.Blame(it, problem) : null).FirstOrDefault(failure => failure is not null);
     }
 
-    /// <summary>When an instance passes if nothing changes; never while its trial has not begun, or it answers no call.</summary>
+    /// <summary>When an instance passes if nothing changes; never while its trial has not begun, or one of its first calls is open.</summary>
     public Instant PassesAt(PlacedInstance? instance, UpdateStep step)
     {
         if (instance is null || _observed.GetValueOrDefault(instance.Assignment.Id).OnTrialSince is not { } since || Hangs(instance))
@@ -44,7 +46,7 @@ internal sealed class TrialJudge(Acknowledgements reeves)
         return Instant.Max(since + wait, since + (step.Hold ?? DefaultHold));
     }
 
-    public static bool Hangs(PlacedInstance instance) => instance.Report?.Calls is { Open: > 0, Finished: 0 };
+    public static bool Hangs(PlacedInstance instance) => instance.Report?.Calls is { Open: > 0 };
 
     private bool IsErrorRateHigh(CallReport calls) => calls.Failed > calls.Finished * ((2 * _oldErrorRate) + ErrorMargin);
 
@@ -61,6 +63,7 @@ internal sealed class TrialJudge(Acknowledgements reeves)
     {
         // One crash is forgiven, since the restart may cure it.
         ({ Status: { Phase: InstancePhase.Failed } or { Phase: InstancePhase.Backoff, Restarts: > 0 } or { Restarts: > 1 } } report, _) => $"does not stay up: {report.Status.LastExit}",
+        ({ Status.Phase: InstancePhase.Exited }, _) when _mustStayUp => "exited with 0, while the old version serves",
         ({ } report, { UnhealthyAt: not null } seen) when seen.Unhealthy >= MaxUnhealthy => $"is unhealthy: {report.Status.Reason}",
         ({ Calls: { } calls }, var seen) when IsErrorRateHigh(calls) && (calls.Failed >= MinErrors || (calls.Failed >= calls.Finished && now >= seen.OnTrialSince + ErrorWait)) =>
             $"answered {calls.Failed} of {calls.Finished} calls with an error or too late",

@@ -10,7 +10,7 @@ namespace Crux.Placement.Rollouts;
 /// <param name="Size">How many may be replaced at a time.</param>
 internal sealed record Wave(HashSet<int> Approved, HashSet<int> OnTrial, int Size, Acknowledgements Reeves)
 {
-    private enum Rank { Active, Started, NotServing, Superseded, Other, Moving }
+    private enum Rank { Active, Started, Exclusive, NotServing, Superseded, Other, Moving }
 
     /// <summary>What replaces a lost instance outside the wave; null if nothing does.</summary>
     public ListedService? Fallback { get; init; }
@@ -30,7 +30,9 @@ internal sealed record Wave(HashSet<int> Approved, HashSet<int> OnTrial, int Siz
         var (passed, limit) = (facts.Policy.UpdatedAfter(record.Wave, ranked.Count), facts.Policy.UpdatedAfter(record.Wave + 1, ranked.Count));
         var approved = ranked.Take(Math.Max(hasFailed ? 0 : passed, ranked.Count(it => it.Rank == Rank.Active))).ToList();
         var isFull = !hasFailed && !record.Paused && approved.TrueForAll(it => it.Newcomer is { IsReady: true } && facts.At(it.Index).All(facts.IsNew));
-        var onTrial = ranked.Take(hasFailed ? 0 : limit).Skip(approved.Count).Where(it => isFull || it.Rank == Rank.Started);
+        // No fallback can take the place of an exclusive instance.
+        var needsNew = facts.Versions.Runnable.Any(it => it.Statement.Program.IsExclusive) && facts.Instances.All(it => facts.IsNew(it) || facts.IsDraining(it.Node));
+        var onTrial = ranked.Take(hasFailed ? 0 : limit).Skip(approved.Count).Where(it => isFull || needsNew || it.Rank == Rank.Started);
         return new([.. approved.Select(it => it.Index)], [.. onTrial.Select(it => it.Index)], Math.Max(1, limit - passed), reeves) { IsFull = isFull };
     }
 
@@ -41,6 +43,7 @@ internal sealed record Wave(HashSet<int> Approved, HashSet<int> OnTrial, int Siz
         var present = facts.At(index).ToList();
         return present.Exists(it => facts.IsNew(it) && it.Stage == TrafficStage.Active) ? Rank.Active
             : present.Exists(it => facts.IsNew(it) && !facts.IsDraining(it.Node)) ? Rank.Started
+            : present.Exists(it => it.Assignment.Exclusive) ? Rank.Exclusive
             // Last, because a trial would keep the old instance on its node.
             : present.Exists(it => facts.IsDraining(it.Node) || it.State == InstanceStates.Unknown) ? Rank.Moving
             : !present.Exists(it => it.IsReady) ? Rank.NotServing

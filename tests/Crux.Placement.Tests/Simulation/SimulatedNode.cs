@@ -5,7 +5,7 @@ using Crux.Placement.Dean;
 namespace Crux.Placement.Tests.Simulation;
 
 /// <summary>The real dean's decisions, on a model of picket in which every change takes one step.</summary>
-/// <remarks>A program's name says what it does: crash, hang (never serves), sicken (fails its check once called), fail and freeze (its calls do), missing.</remarks>
+/// <remarks>A program's name says what it does: crash, quit, hang (never serves), sicken (fails its check once called), fail and freeze (its calls do), missing.</remarks>
 internal sealed class SimulatedNode(int number)
 {
     private readonly SortedDictionary<string, (InstanceSpec Spec, InstanceStatus Status, Instant Lease)> _processes = new(StringComparer.Ordinal);
@@ -32,6 +32,9 @@ internal sealed class SimulatedNode(int number)
     public bool IgnoresStop { get; set; }
 
     public bool IsReeveStuck { get; set; }
+
+    /// <summary>The id of an instance that fails its check.</summary>
+    public string Sick { get; set; } = "";
 
     public bool IsFetchStuck { get; set; }
 
@@ -78,14 +81,16 @@ internal sealed class SimulatedNode(int number)
             var (program, isCalled) = (ProgramOf(spec), Offers.Exists(it => it.Staging.Id == spec.Id && it.Staging.Stage is TrafficStage.Active or TrafficStage.Trial));
             status.Restarts += status.Phase == InstancePhase.Backoff ? 1 : 0;
             if (isCalled && program is "fail" or "freeze")
-                _calls[spec.Id] = program == "fail" ? new() { Finished = 30, Failed = 10 } : new() { Open = 4 };
+                _calls[spec.Id] = program == "fail" ? new() { Finished = 30, Failed = 10 } : new() { Finished = 30, Open = 4 };
             (status.Phase, status.Pid) = status.Phase switch
             {
                 InstancePhase.Stopping when IgnoresStop && (!spec.Exclusive || lease > now) => (InstancePhase.Stopping, status.Pid),
                 InstancePhase.Stopping or InstancePhase.Stopped => (InstancePhase.Stopped, 0),
                 _ when spec.Exclusive && lease <= now => (InstancePhase.NoLease, 0),
+                _ when program == "quit" => (InstancePhase.Exited, 0),
                 _ when program == "crash" => (InstancePhase.Backoff, 0),
                 _ when status.Pid == 0 => (InstancePhase.Starting, (number * 100_000) + ++_pids),
+                _ when spec.Id == Sick => (InstancePhase.Unhealthy, status.Pid),
                 _ when program == "hang" => (InstancePhase.Starting, status.Pid),
                 _ when program == "sicken" && (isCalled || status.Phase == InstancePhase.Unhealthy) => (InstancePhase.Unhealthy, status.Pid),
                 _ => (InstancePhase.Serving, status.Pid),
