@@ -34,7 +34,7 @@ internal static class S3Input
         }
     }
 
-    private static AmazonS3Client Connect(Terminal terminal, string? endpoint)
+    public static AmazonS3Client Connect(Terminal terminal, string? endpoint)
     {
         string? Variable(params string[] names) => names.Select(terminal.Variable).FirstOrDefault(value => !string.IsNullOrEmpty(value));
 
