@@ -52,7 +52,7 @@ internal sealed class PeerHost : IAsyncDisposable
                 kestrel.Limits.Http2.KeepAlivePingTimeout = KeepAliveLimit;
                 kestrel.Listen(new BoundedEndPoint(address.ToEndPoint(), new ConnectionPlaces(places)) { Pace = new(_turnstile, guard) }, listen =>
                 {
-                    listen.Protocols = HttpProtocols.Http2;
+                    listen.Protocols = HttpProtocols.Http1AndHttp2;
                     listen.Use(next => connection => guard.LetInAsync(connection, next, address.ToEndPoint()));
                     listen.Use(next => connection => WaitInLineAsync(connection, door, next));
                     listen.UseHttps(handshake);
@@ -131,6 +131,7 @@ internal sealed class PeerHost : IAsyncDisposable
         connection.Features.Get<MeteredHandshake>()?.Succeeded();
         try
         {
+            BulkPriority.Apply(connection);
             await next(connection);
         }
         finally

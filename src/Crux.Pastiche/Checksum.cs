@@ -8,7 +8,12 @@ public sealed record Checksum
     private const string Prefix = "sha256:";
     private const int Digits = 64;
 
-    private Checksum(string hex) => Hex = hex;
+    private readonly string _text;
+
+    private Checksum(string hex) => (Hex, _text) = (hex, Prefix + hex);
+
+    /// <summary>The checksum of no bytes.</summary>
+    public static Checksum Empty { get; } = new("e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
 
     /// <summary>The digits, in lower case.</summary>
     public string Hex { get; }
@@ -31,5 +36,5 @@ public sealed record Checksum
     public static Checksum Parse(string text) => TryParse(text, out var sum, out var problem) ? sum : throw new FormatException(problem);
 
     /// <summary><c>sha256:…</c></summary>
-    public override string ToString() => Prefix + Hex;
+    public override string ToString() => _text;
 }

@@ -1,15 +1,15 @@
 using Crux.Pastiche.Cache;
-using Crux.Pastiche.Holders;
 using Crux.Pastiche.Transfers;
+using Google.Protobuf;
 using Grpc.Core;
 
 namespace Crux.Pastiche;
 
 /// <summary>Serves <c>crux files</c> and the upload of <c>crux publish</c>.</summary>
-internal sealed class FileDeskService(FileStore store, Fetcher fetcher, HolderLookup lookup, FileNetwork network) : FileDesk.FileDeskBase
+internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBase
 {
     /// <summary>How often a caller hears that long work is still going on.</summary>
-    private static readonly TimeSpan ProgressPeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProgressPeriod = TimeSpan.FromMilliseconds(500);
 
     public override async Task Put(IAsyncStreamReader<PutRequest> requestStream, IServerStreamWriter<PutReply> responseStream, ServerCallContext context)
     {
@@ -19,17 +19,11 @@ internal sealed class FileDeskService(FileStore store, Fetcher fetcher, HolderLo
         if (header.SizeBytes is < 0 or > PasticheLimits.MaxFileBytes)
             throw PasticheFault.Invalid($"A file may have at most {PasticheLimits.MaxFileBytes >> 30} GiB. Split it.");
         var sum = PasticheFault.Parse(header.Checksum);
+        using var use = node.Store.Use(sum);
         try
         {
             await ReceiveAsync(sum, header.SizeBytes, requestStream, responseStream, cancellation);
-            var known = await lookup.AskLeaderAsync([sum], cancellation);
-            var replication = new Replication(sum, header.SizeBytes, [network.Self], fetcher, network);
-            PutReply Progress() => new() { Holders = { replication.Holders.Select(holder => holder.Name) } };
-            await WithProgressAsync(replication.RunAsync([.. known?.Files.SelectMany(file => file.Holders) ?? []], cancellation), responseStream, Progress, cancellation);
-            var last = Progress();
-            if (last.Holders.Count < Math.Min(PasticheLimits.Copies, network.View.Current.Size))
-                last.Warning = $"The file has only {last.Holders.Count} of its copies, because other members are unreachable or run an older fulcrum. The flock makes the rest when it can. See 'crux members'.";
-            await responseStream.WriteAsync(last, cancellation);
+            await ReplicateAsync(sum, (FileMarks)header.Marks, responseStream, cancellation);
         }
         catch (InvalidDataException)
         {
@@ -41,22 +35,69 @@ internal sealed class FileDeskService(FileStore store, Fetcher fetcher, HolderLo
         }
     }
 
-    public override async Task Get(FileRequest request, IServerStreamWriter<FileChunk> responseStream, ServerCallContext context)
+    public override async Task Fetch(FetchRequest request, IServerStreamWriter<PutReply> responseStream, ServerCallContext context)
     {
-        var sum = PasticheFault.Parse(request.Checksum);
+        var (sum, cancellation) = (PasticheFault.Parse(request.Checksum), context.CancellationToken);
+        using var use = node.Store.Use(sum);
+        using var incoming = node.Intake.NewFile();
+        var download = new UrlDownload(request, incoming, node.Store.NodeName);
+        async Task ObtainAsync()
+        {
+            if (!await TryFetchFromFlockAsync(sum, cancellation))
+                await download.RunAsync(sum, cancellation);
+        }
         try
         {
-            await WithProgressAsync(fetcher.FetchAsync(sum, [], context.CancellationToken), responseStream, () => new FileChunk(), context.CancellationToken);
+            await WithProgressAsync(ObtainAsync(), responseStream, () => new PutReply { DoneBytes = incoming.SizeBytes, SizeBytes = download.SizeBytes }, cancellation);
+            await ReplicateAsync(sum, FileMarks.Standalone, responseStream, cancellation);
         }
-        catch (IOException problem) when (!context.CancellationToken.IsCancellationRequested)
+        catch (IOException problem) when (!cancellation.IsCancellationRequested)
+        {
+            throw PasticheFault.Refused(problem.Message);
+        }
+    }
+
+    public override async Task Get(FileRequest request, IServerStreamWriter<FileChunk> responseStream, ServerCallContext context)
+    {
+        var (sum, cancellation) = (PasticheFault.Parse(request.Checksum), context.CancellationToken);
+        using var use = node.Store.Use(sum);
+        FileChunk Progress() => new() { FetchedBytes = node.Fetcher.ProgressOf(sum).DoneBytes, ExpectedBytes = node.Fetcher.ProgressOf(sum).SizeBytes };
+        try
+        {
+            await WithProgressAsync(node.Fetcher.FetchAsync(sum, cancellation), responseStream, Progress, cancellation);
+            var file = await node.Reader.FindAsync(sum, cancellation);
+            await responseStream.WriteAsync(new FileChunk { SizeBytes = file.SizeBytes }, cancellation);
+            await using var content = new BlockReader(node.Reader.ReadAsync(sum, 0, file.SizeBytes, cancellation));
+            var chunk = new byte[PasticheLimits.ChunkBytes];
+            // The message is serialized before the write returns, so the buffer can be used again.
+            while (await content.ReadAsync(chunk) is > 0 and var count)
+                await responseStream.WriteAsync(new FileChunk { Data = UnsafeByteOperations.UnsafeWrap(chunk.AsMemory(0, count)) }, cancellation);
+        }
+        catch (IOException problem) when (!cancellation.IsCancellationRequested)
         {
             throw new RpcException(new Status(problem is DiskException ? StatusCode.FailedPrecondition : StatusCode.NotFound, problem.Message));
         }
-        await ChunkWriter.SendAsync(store, sum, responseStream, context.CancellationToken);
+    }
+
+    public override async Task Run(FileTask request, IServerStreamWriter<TaskProgress> responseStream, ServerCallContext context)
+    {
+        var (sum, cancellation) = (PasticheFault.Parse(request.Checksum), context.CancellationToken);
+        var listing = await node.Lookup.ListAsync([sum], cancellation);
+        var file = listing.Files.FirstOrDefault() ?? new FileLocation();
+        var needsNoCopy = request.Action == FileAction.Unpin || (request.Action is FileAction.Preload or FileAction.Pin && listing.Offering.Count > 0);
+        if (file.Holders.Count == 0 && !(needsNoCopy && request.Nodes.Count > 0))
+            throw new RpcException(new Status(StatusCode.NotFound, $"No reachable node holds {sum}. See 'crux files ls'."));
+        if (request.Nodes.Count == 0)
+            request.Nodes.Add(file.Holders);
+        if (request.Action == FileAction.Remove)
+            await DemandUnusedAsync(sum, request, cancellation);
+        await responseStream.WriteAsync(new TaskProgress { SizeBytes = file.SizeBytes, NodeCount = request.Nodes.Count }, cancellation);
+        await foreach (var progress in node.Relay.RunAsync(request, cancellation))
+            await responseStream.WriteAsync(progress, cancellation);
     }
 
     public override Task<FileListing> List(ListFilesRequest request, ServerCallContext context) =>
-        lookup.ListAsync([.. request.Checksums.Select(PasticheFault.Parse)], context.CancellationToken);
+        node.Lookup.ListAsync([.. request.Checksums.Select(PasticheFault.Parse)], context.CancellationToken);
 
     private static async IAsyncEnumerable<ReadOnlyMemory<byte>> ContentOf(IAsyncStreamReader<PutRequest> parts, CancellationTokenSource stall)
     {
@@ -78,25 +119,72 @@ internal sealed class FileDeskService(FileStore store, Fetcher fetcher, HolderLo
 
     private async Task ReceiveAsync(Checksum sum, long sizeBytes, IAsyncStreamReader<PutRequest> parts, IServerStreamWriter<PutReply> replies, CancellationToken cancellation)
     {
-        var isMissing = !await store.VerifyAsync(sum, cancellation);
+        var isMissing = !await node.Verifier.VerifyAsync(sum, cancellation);
+        using var incoming = node.Intake.NewFile();
         if (isMissing)
-            store.DemandRoom(sum, sizeBytes);
+            await incoming.OpenAsync(sizeBytes, cancellation);
         await replies.WriteAsync(new PutReply { SendContent = isMissing }, cancellation);
         if (!isMissing)
             return;
         using var stall = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        await store.AddAsync(sum, sizeBytes, ContentOf(parts, stall), cancellation);
+        await using var content = new BlockReader(ContentOf(parts, stall));
+        await incoming.ReceiveAsync(content.ReadAsync, [], cancellation);
+        if (incoming.Sum != sum)
+            throw new InvalidDataException();
+        await incoming.CommitAsync();
+    }
+
+    private async Task ReplicateAsync(Checksum sum, FileMarks marks, IServerStreamWriter<PutReply> replies, CancellationToken cancellation)
+    {
+        Replication? replication = null;
+        PutReply Progress() => new() { SizeBytes = node.Store.Find(sum)?.SizeBytes ?? 0, Holders = { replication?.Holders.Select(holder => holder.Name) ?? [node.Store.NodeName] } };
+        await WithProgressAsync(node.Intake.ReplicateAsync(sum, marks, started => replication = started, cancellation), replies, Progress, cancellation);
+        var last = Progress();
+        if (last.Holders.Count < Math.Min(PasticheLimits.Copies, node.Network.View.Current.Size))
+            last.Warning = $"The file has only {last.Holders.Count} of its copies, because other members are unreachable or run an older fulcrum. The flock makes the rest when it can. See 'crux members'.";
+        await replies.WriteAsync(last, cancellation);
+    }
+
+    private async Task<bool> TryFetchFromFlockAsync(Checksum sum, CancellationToken cancellation)
+    {
+        if ((await node.Lookup.ListAsync([sum], cancellation)).Files.Count == 0)
+            return false;
+        try
+        {
+            await node.Fetcher.FetchAsync(sum, cancellation);
+            return true;
+        }
+        catch (IOException problem) when (problem is not DiskException)
+        {
+            return false;
+        }
+    }
+
+    // Every holder is asked first, so that a refusal deletes no copy.
+    private async Task DemandUnusedAsync(Checksum sum, FileTask task, CancellationToken cancellation)
+    {
+        if ((await node.Retention.ReadOwnersAsync(cancellation))[sum].FirstOrDefault() is { } owner)
+            throw PasticheFault.Refused($"Nothing was removed: the file belongs to {owner}. Remove that first.");
+        if (await node.Relay.FindFailuresAsync(new FileTask(task) { DryRun = true }, cancellation) is [var refusal, ..])
+            throw PasticheFault.Refused($"Nothing was removed. {refusal.Name}: {refusal.Problem}");
     }
 
     private async Task WithProgressAsync<T>(Task work, IServerStreamWriter<T> replies, Func<T> progress, CancellationToken cancellation)
     {
-        while (true)
+        try
         {
-            await work.WaitAsync(ProgressPeriod, network.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (work.IsCompleted)
-                break;
-            await replies.WriteAsync(progress(), cancellation);
+            while (true)
+            {
+                await work.WaitAsync(ProgressPeriod, node.Network.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (work.IsCompleted)
+                    break;
+                await replies.WriteAsync(progress(), cancellation);
+            }
         }
-        await work;
+        finally
+        {
+            // Also when the caller has gone, since the work uses what the call is about to dispose.
+            await work;
+        }
     }
 }

@@ -1,22 +1,48 @@
 using Crux.Node.Systems;
-using Crux.Pastiche.Cache;
-using Crux.Pastiche.Holders;
-using Crux.Pastiche.Transfers;
 using Grpc.Core;
 
 namespace Crux.Pastiche;
 
-/// <summary>Serves files and inventories to other nodes.</summary>
-internal sealed class FilePeerService(FileStore store, Fetcher fetcher, HolderTable table, HolderLookup lookup, InventoryDriver inventory) : FilePeer.FilePeerBase
+/// <summary>Answers other nodes' calls about files.</summary>
+internal sealed class FilePeerService(PasticheParts parts) : FilePeer.FilePeerBase
 {
-    public override Task Read(FileRequest request, IServerStreamWriter<FileChunk> responseStream, ServerCallContext context) =>
-        ChunkWriter.SendAsync(store, PasticheFault.Parse(request.Checksum), responseStream, context.CancellationToken);
+    public override async Task<Presence> Confirm(ConfirmRequest request, ServerCallContext context)
+    {
+        var sum = PasticheFault.Parse(request.Checksum);
+        return new Presence { Held = (!request.Verify || await parts.Verifier.VerifyAsync(sum, context.CancellationToken)) && parts.Store.Find(sum) is { IsLeaving: false } };
+    }
+
+    public override async Task<Presence> Import(FileRequest request, ServerCallContext context)
+    {
+        var sum = PasticheFault.Parse(request.Checksum);
+        try
+        {
+            return new Presence { Held = await parts.Offered.ImportAsync(sum, context.CancellationToken) };
+        }
+        catch (IOException problem)
+        {
+            parts.Reporter.NotStored(sum, problem.Message);
+            throw PasticheFault.Refused(problem.Message);
+        }
+    }
+
+    public override async Task Run(FileTask request, IServerStreamWriter<TaskProgress> responseStream, ServerCallContext context)
+    {
+        await foreach (var progress in parts.Relay.RunAsync(request, context.CancellationToken))
+            await responseStream.WriteAsync(progress, context.CancellationToken);
+    }
+
+    public override Task<JoinReply> Join(JoinRequest request, ServerCallContext context)
+    {
+        var node = new Holder(request.Node ?? new Holder()) { NodeId = PeerCaller.Of(context).ToString() };
+        return Task.FromResult(new JoinReply { Neighbours = { parts.Tracker.Join(PasticheFault.Parse(request.Checksum), node) } });
+    }
 
     public override async Task<KeepReply> Keep(KeepRequest request, ServerCallContext context)
     {
         try
         {
-            await fetcher.FetchAsync(PasticheFault.Parse(request.Checksum), request.Sources, context.CancellationToken);
+            await parts.Fetcher.KeepAsync(request, context.CancellationToken);
             return new KeepReply();
         }
         catch (IOException problem)
@@ -26,10 +52,10 @@ internal sealed class FilePeerService(FileStore store, Fetcher fetcher, HolderTa
     }
 
     public override Task<Inventory> Holdings(ListFilesRequest request, ServerCallContext context) =>
-        Task.FromResult(inventory.Describe([.. request.Checksums.Select(PasticheFault.Parse)]));
+        Task.FromResult(parts.Inventory.Describe([.. request.Checksums.Select(PasticheFault.Parse)]));
 
     public override Task<FileListing> Locate(ListFilesRequest request, ServerCallContext context) =>
-        Task.FromResult(lookup.ReadTable([.. request.Checksums.Select(PasticheFault.Parse)]));
+        Task.FromResult(parts.Lookup.ReadTable([.. request.Checksums.Select(PasticheFault.Parse)]));
 
     // A node accepts reports before it knows that it leads: the reporter ends the call when it follows another leader.
     public override async Task<ReportReply> Report(IAsyncStreamReader<Inventory> requestStream, ServerCallContext context)
@@ -38,7 +64,7 @@ internal sealed class FilePeerService(FileStore store, Fetcher fetcher, HolderTa
         try
         {
             await foreach (var report in requestStream.ReadAllAsync(context.CancellationToken))
-                table.Set(node, context, report);
+                parts.Table.Set(node, context, report);
         }
         catch (Exception problem) when (problem is IOException or OperationCanceledException)
         {
@@ -46,7 +72,7 @@ internal sealed class FilePeerService(FileStore store, Fetcher fetcher, HolderTa
         }
         finally
         {
-            table.End(node, context);
+            parts.Table.End(node, context);
         }
         return new ReportReply();
     }

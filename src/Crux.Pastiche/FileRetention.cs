@@ -1,3 +1,5 @@
+using Crux.Store;
+
 namespace Crux.Pastiche;
 
 /// <summary>Lets other systems say which files they need. Register in the system's constructor, so that nothing is evicted before.</summary>
@@ -20,7 +22,16 @@ public sealed class FileRetention
     {
         var references = new List<FileReference>();
         foreach (var files in _flockWide)
-            references.AddRange(await files(cancellationToken));
+        {
+            try
+            {
+                references.AddRange(await files(cancellationToken));
+            }
+            catch (GroupInfoException problem) when (problem.Fault == InfoFault.NotCreated)
+            {
+                // An unsealed flock has no records.
+            }
+        }
         return references.ToLookup(reference => reference.Sum, reference => reference.Owner);
     }
 }

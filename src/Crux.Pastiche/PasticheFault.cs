@@ -15,6 +15,8 @@ internal static class PasticheFault
     /// <summary>Whether a call to a peer failed. A channel is disposed when its node leaves the view.</summary>
     public static bool IsCallFailure(Exception problem) => problem is RpcException or ObjectDisposedException or OperationCanceledException;
 
+    public static bool IsOfDisk(Exception problem) => problem is IOException or UnauthorizedAccessException;
+
     /// <summary>Whether the peer itself gave a reason, so that trying again at once is of no use.</summary>
     public static bool IsAnswer(Exception problem) =>
         problem is RpcException { StatusCode: StatusCode.FailedPrecondition or StatusCode.NotFound or StatusCode.DataLoss or StatusCode.Unimplemented };

@@ -9,8 +9,14 @@ public static class PasticheLimits
     /// <summary>The largest file. A larger one is refused before it is sent.</summary>
     public const long MaxFileBytes = 16L << 30;
 
-    /// <summary>Files in one node's cache, and in one listing. A full cache refuses the next file.</summary>
-    public const int MaxFiles = 10_000;
+    /// <summary>Files in one node's cache. The next file evicts another, or is refused.</summary>
+    public const int MaxFiles = 30_000;
+
+    /// <summary>Files in one listing. A longer one is truncated.</summary>
+    public const int MaxListedFiles = 10_000;
+
+    /// <summary>The unit in which nodes exchange and verify a file.</summary>
+    public const int PieceBytes = 512 << 10;
 
     /// <summary>The content of one message. It is small so that other streams on the connection get their turn, and stays off the large object heap.</summary>
     public const int ChunkBytes = 64 << 10;

@@ -13,9 +13,6 @@ internal sealed partial class PasticheReporter(ILogger logger)
     [LoggerMessage(EventId = 6201, Level = LogLevel.Warning, Message = "The cached copy of {Checksum} was damaged and is deleted. Check this node's disk.")]
     public partial void Damaged(Checksum checksum);
 
-    [LoggerMessage(EventId = 6202, Level = LogLevel.Warning, Message = "Node {Node} did not deliver {Checksum}: {Reason}")]
-    public partial void SourceFailed(string node, Checksum checksum, string reason);
-
     [LoggerMessage(EventId = 6203, Level = LogLevel.Warning, Message = "{Checksum} was not stored. {Reason}")]
     public partial void NotStored(Checksum checksum, string reason);
 
@@ -27,4 +24,19 @@ internal sealed partial class PasticheReporter(ILogger logger)
 
     [LoggerMessage(EventId = 6206, Level = LogLevel.Error, Message = "The cache in {Directory} can't be read: {Reason}")]
     public partial void Unreadable(string directory, string reason);
+
+    [LoggerMessage(EventId = 6207, Level = LogLevel.Warning, Message = "Node {Node} sent wrong bytes for {Checksum}, and was dropped from the transfer.")]
+    public partial void WrongBytes(string node, Checksum checksum);
+
+    [LoggerMessage(EventId = 6208, Level = LogLevel.Information, Message = "Resuming {Checksum}: {Held} of {Pieces} pieces are on disk already.")]
+    public partial void Resumed(Checksum checksum, int held, int pieces);
+
+    [LoggerMessage(EventId = 6209, Level = LogLevel.Information, Message = "Deleted {Checksum}, {SizeBytes} bytes: {Reason}.")]
+    public partial void Deleted(Checksum checksum, long sizeBytes, string reason);
+
+    [LoggerMessage(EventId = 6210, Level = LogLevel.Warning, Message = "The offered path {Path} can't be read: {Reason}")]
+    public partial void OfferUnreadable(string path, string reason);
+
+    [LoggerMessage(EventId = 6211, Level = LogLevel.Warning, Message = "Maintenance of the cache failed, and will be repeated: {Reason}")]
+    public partial void MaintenanceFailed(string reason);
 }

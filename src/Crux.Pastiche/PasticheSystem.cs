@@ -1,6 +1,5 @@
 using Crux.Node.Systems;
-using Crux.Pastiche.Cache;
-using Crux.Pastiche.Holders;
+using Crux.Pastiche.Swarm;
 using Crux.Pastiche.Transfers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
@@ -12,70 +11,68 @@ namespace Crux.Pastiche;
 /// <summary>Pastiche on one node: its cache, its transfers, and on the leader the table of holders.</summary>
 public sealed class PasticheSystem : INodeSystem, IPastiche, IDisposable
 {
-    private static readonly TimeSpan DefaultRepairDelay = TimeSpan.FromSeconds(10);
-
-    private readonly HolderTable _table = new();
-    private readonly FileNetwork _network;
-    private readonly FileStore _store;
-    private readonly InventoryDriver _inventory;
-    private readonly HolderLookup _lookup;
-    private readonly Fetcher _fetcher;
+    private readonly CancellationTokenSource _stopping = new();
     private readonly RepairDriver _repair;
+    private readonly MaintenanceDriver _maintenance;
 
     /// <summary>Makes the system. It touches no disk and no network before it is used or run.</summary>
-    /// <param name="repairDelay">How long a file must have too few copies before the leader makes more. Default 10 s.</param>
-    public PasticheSystem(NodeContext context, TimeSpan? repairDelay = null)
+    public PasticheSystem(NodeContext context, PasticheOptions? options = null)
     {
-        var reporter = new PasticheReporter(context.Loggers.CreateLogger(PasticheReporter.Category));
-        _network = new FileNetwork(context);
-        _store = new FileStore(Path.Join(context.FlockDirectory, "pastiche", "v1"), context.Facts.Name, reporter);
-        _inventory = new InventoryDriver(_store, _table, _network);
-        _lookup = new HolderLookup(_table, _inventory, _network);
-        _fetcher = new Fetcher(_store, _lookup, _network, reporter);
-        _repair = new RepairDriver(_table, _fetcher, _network, reporter, repairDelay ?? DefaultRepairDelay);
+        options ??= new PasticheOptions();
+        Parts = new PasticheParts(context, options, _stopping.Token);
+        _repair = new RepairDriver(Parts.Table, Parts.Fetcher, Parts.Network, Parts.Reporter, options.RepairDelay);
+        _maintenance = new MaintenanceDriver(Parts, options, context);
     }
 
     /// <inheritdoc/>
     public IReadOnlyList<ServiceDescriptor> OperatorServices => [FileDesk.Descriptor];
 
     /// <inheritdoc/>
-    public FileRetention Retention { get; } = new();
+    public FileRetention Retention => Parts.Retention;
 
     /// <inheritdoc/>
-    public IEnumerable<string> Warnings => _repair.Warning is { } warning ? [warning] : [];
+    public IEnumerable<string> Warnings => new[] { _repair.Warning, Parts.Space.Warning }.OfType<string>().Concat(Parts.BadSenders.Warnings);
+
+    internal PasticheParts Parts { get; }
 
     /// <inheritdoc/>
     public async Task<string> FetchAsync(Checksum sum, CancellationToken cancellationToken)
     {
-        await _fetcher.FetchAsync(sum, [], cancellationToken);
-        return _store.PathOf(sum);
+        await Parts.Fetcher.FetchAsync(sum, cancellationToken);
+        return Parts.Store.Layout.FileOf(sum);
     }
 
     /// <summary>The size and holders of the named files, or of all files if none is named. A file that nobody holds is left out.</summary>
-    public Task<FileListing> ListAsync(IReadOnlyCollection<Checksum> only, CancellationToken cancellationToken) => _lookup.ListAsync(only, cancellationToken);
+    public Task<FileListing> ListAsync(IReadOnlyCollection<Checksum> only, CancellationToken cancellationToken) => Parts.Lookup.ListAsync(only, cancellationToken);
 
     /// <inheritdoc/>
-    public void AddServices(IServiceCollection services) => services
-        .AddSingleton(new FileDeskService(_store, _fetcher, _lookup, _network))
-        .AddSingleton(new FilePeerService(_store, _fetcher, _table, _lookup, _inventory));
+    public void AddServices(IServiceCollection services) => services.AddSingleton(new FileDeskService(Parts)).AddSingleton(new FilePeerService(Parts));
 
     /// <inheritdoc/>
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<FileDeskService>();
 
     /// <inheritdoc/>
-    public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<FilePeerService>();
+    public void MapPeerServices(IEndpointRouteBuilder routes)
+    {
+        routes.MapGrpcService<FilePeerService>();
+        routes.MapGet(PieceServer.Prefix + "/{sum}/{resource}", Parts.Server.ServeAsync);
+    }
 
     /// <inheritdoc/>
     public async Task RunAsync(CancellationToken stopping)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        Task[] loops = [_inventory.RunAsync(end.Token), _repair.RunAsync(end.Token)];
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping, _stopping.Token);
+        Task[] loops = [Parts.Inventory.RunAsync(end.Token), _repair.RunAsync(end.Token), .. _maintenance.Start(end.Token)];
         var first = await Task.WhenAny(loops);
-        await end.CancelAsync();
-        await Task.WhenAll([.. loops, _fetcher.StopAsync()]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _stopping.CancelAsync();
+        await Task.WhenAll([.. loops, Parts.Fetcher.DrainAsync()]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first;
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _fetcher.Dispose();
+    public void Dispose()
+    {
+        Parts.Dispose();
+        _stopping.Dispose();
+    }
 }

@@ -18,6 +18,9 @@ public interface IPeers
     /// </summary>
     CallInvoker Connect(Member member);
 
+    /// <summary>Opens a separate connection that speaks HTTP/1.1, for bulk data. The other node sends on it at low priority. The caller disposes it.</summary>
+    Task<Stream> OpenBulkAsync(Member member, CancellationToken cancellationToken) => throw new NotSupportedException("These peers carry no bulk data.");
+
     /// <summary>
     /// Has the keys of the members at these hosts fetched where they are not known, or of all members. They show in the group's view when
     /// they have come; whoever still misses one asks again.

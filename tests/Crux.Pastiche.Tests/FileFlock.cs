@@ -20,7 +20,7 @@ internal sealed class FileFlock : IAsyncDisposable
     public FileFlock(TimeSpan repairDelay, string racks = "", string oldNode = "") => Nodes = new SystemsFlock(new SystemEntry("pastiche", context =>
     {
         _folders[context.Facts.Name] = Path.Join(context.FlockDirectory, "pastiche");
-        return context.Facts.Name == oldNode ? new Nothing() : new PasticheSystem(context, repairDelay);
+        return context.Facts.Name == oldNode ? new Nothing() : new PasticheSystem(context, new PasticheOptions { RepairDelay = repairDelay });
     }))
     {
         Configure = (number, options) => options.Rack = number <= racks.Length ? $"{racks[number - 1]}" : "",

@@ -61,7 +61,9 @@ internal sealed class NodeConfiguration
             var options = section.Get<CruxNodeOptions>() ?? new CruxNodeOptions();
             Replace(options.Ranges, LastList(root, section.GetSection(nameof(options.Ranges)).Path));
             Replace(options.Contacts, LastList(root, section.GetSection(nameof(options.Contacts)).Path));
-            return new NodeConfiguration(root, options, [.. Unknown(section).Select(key => $"Crux:{key}"), .. Misplaced(root)]);
+            Replace(options.Files.Offer, LastList(root, $"{section.Path}:Files:Offer"));
+            var nested = UnknownIn(section.GetSection(nameof(options.Files)), typeof(FileCacheOptions)).Concat(UnknownIn(section.GetSection(nameof(options.S3)), typeof(S3Options)));
+            return new NodeConfiguration(root, options, [.. Unknown(section).Select(key => $"Crux:{key}"), .. nested, .. Misplaced(root)]);
         }
         catch (Exception problem) when (problem is InvalidDataException or InvalidOperationException or FormatException)
         {
@@ -124,6 +126,10 @@ internal sealed class NodeConfiguration
         var unread = section.GetChildren().Select(child => child.Key).Except(KeysOf(typeof(CruxNodeOptions)), StringComparer.OrdinalIgnoreCase).ToList();
         return unread.Count == 0 ? unread : WithoutOthers(unread);
     }
+
+    private static IEnumerable<string> UnknownIn(IConfigurationSection section, Type options) => section.Value is { Length: > 0 }
+        ? throw new FormatException($"{section.Path} is a section, with the keys {string.Join(", ", KeysOf(options))}.")
+        : section.GetChildren().ExceptBy(KeysOf(options), child => child.Key, StringComparer.OrdinalIgnoreCase).Select(child => child.Path);
 
     // Services, clients and 'crux' on the same machine share files and the environment with the node. Most nodes need none of this at their start.
     private static List<string> WithoutOthers(List<string> keys) =>

@@ -39,10 +39,23 @@ internal sealed class NodeFlags
     private readonly Option<string?> _socketRole = new("--socket-role") { Description = "The role of root on the local socket: view, operate or trust. Default: trust.", HelpName = "ROLE" };
     private readonly Option<string?> _socketGroupRole = new("--socket-group-role") { Description = "The role of other users in the socket's group: none, view, operate or trust. Default: view.", HelpName = "ROLE" };
 
+    private readonly Option<string[]> _offer = new("--files-offer") { Description = "A directory whose files any node can fetch by checksum; can be repeated. Default: none.", HelpName = "DIRECTORY" };
+
+    private readonly (string Key, Option<string?> Flag)[] _fileFlags =
+    [
+        ("Files:Quota", new("--files-quota") { Description = "The most that the cache of files holds, such as 20GiB. Default: no quota.", HelpName = "SIZE" }),
+        ("Files:MinFree", new("--files-min-free") { Description = "The disk space that the cache leaves free. Default: 256MiB.", HelpName = "SIZE" }),
+        ("Files:Bandwidth", new("--files-bandwidth") { Description = "The limit on file transfers between nodes, each way, such as 50MB/s. Default: none.", HelpName = "RATE" }),
+        ("S3:Listen", new("--s3") { Description = "Serve the S3 API here. Needs --s3-cert, except on loopback. Default: off.", HelpName = "ADDRESS:PORT" }),
+        ("S3:Certificate", new("--s3-cert") { Description = "The S3 endpoint's TLS certificate and chain, in PEM.", HelpName = "PATH" }),
+        ("S3:CertificateKey", new("--s3-cert-key") { Description = "That certificate's private key, in PEM. Default: in the certificate's file.", HelpName = "PATH" }),
+    ];
+
     /// <summary>Adds all flags to a command.</summary>
     public void AddTo(Command command)
     {
-        foreach (var option in (Option[])[_flock, _bloc, _flockFile, _address, _port, _range, _contact, _name, _rack, _state, _socket, _list, _launcher, _identities, _socketRole, _socketGroupRole, _keyPeriod, _config])
+        foreach (var option in (Option[])[_flock, _bloc, _flockFile, _address, _port, _range, _contact, _name, _rack, _state, _socket, _list, _launcher, _identities, _socketRole, _socketGroupRole, _keyPeriod,
+            _offer, .. _fileFlags.Select(it => it.Flag), _config])
             command.Add(option);
     }
 
@@ -78,6 +91,9 @@ internal sealed class NodeFlags
         Set("SocketRole", parsed.GetValue(_socketRole));
         Set("SocketGroupRole", parsed.GetValue(_socketGroupRole));
         Set("KeyPeriod", parsed.GetValue(_keyPeriod)?.ToString());
+        Set("Files:Offer", AsText(parsed.GetValue(_offer)));
+        foreach (var (key, flag) in _fileFlags)
+            Set(key, parsed.GetValue(flag));
         return settings;
 
         void Set(string key, string? value)

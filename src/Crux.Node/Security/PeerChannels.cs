@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Net.Sockets;
 using Crux.Node.Confab;
 using Crux.Services;
@@ -82,6 +83,24 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
 
     /// <inheritdoc/>
     public void Seek(IReadOnlyList<NetAddress> hosts, bool everybody) => seek(hosts, everybody);
+
+    /// <inheritdoc/>
+    public async Task<Stream> OpenBulkAsync(Member member, CancellationToken cancellationToken)
+    {
+        var options = tls.ClientFor(member.Id);
+        options.ApplicationProtocols = [SslApplicationProtocol.Http11];
+        var stream = new SslStream(await ReachAsync(member.Address, cancellationToken));
+        try
+        {
+            await stream.AuthenticateAsClientAsync(options, cancellationToken);
+            return stream;
+        }
+        catch
+        {
+            await stream.DisposeAsync();
+            throw;
+        }
+    }
 
     /// <summary>Opens a channel that is not shared; the caller disposes it.</summary>
     public (CallInvoker Invoker, IDisposable Connection) OpenSeparate(Member member)

@@ -12,8 +12,12 @@ namespace Crux.Node.Security;
 internal sealed class PeerTls(NodeIdentity identity, IGroupView view, OperatorBoard operators)
 {
     // One for all connections: building it costs more than a handshake. Not before the first one comes: the flock is looked for meanwhile.
-    private readonly Lazy<SslServerAuthenticationOptions> _server =
-        new(() => PinnedCertificate.ServerOptions(identity.Certificate, shown => IsMember(view, shown) || OperatorOf(shown, operators) is not null));
+    private readonly Lazy<SslServerAuthenticationOptions> _server = new(() =>
+    {
+        var options = PinnedCertificate.ServerOptions(identity.Certificate, shown => IsMember(view, shown) || OperatorOf(shown, operators) is not null);
+        options.ApplicationProtocols!.Add(SslApplicationProtocol.Http11);
+        return options;
+    });
 
     /// <summary>Options for the peer port: whoever is neither in the view now nor an operator is refused in the handshake.</summary>
     public SslServerAuthenticationOptions Server => _server.Value;

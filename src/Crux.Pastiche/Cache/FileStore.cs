@@ -1,216 +1,244 @@
-using System.Buffers;
-using System.Globalization;
-using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using Crux.Node.Security;
+using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Pastiche.Cache;
 
-/// <summary>The files on this node's disk, each named by the digits of its checksum.</summary>
+/// <summary>The copies on this node's disk, with their marks and their last use.</summary>
 /// <remarks>Thread-safe. The directory is read on first use and made on the first write.</remarks>
-internal sealed class FileStore
+internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetention retention, TimeProvider time, PasticheReporter reporter)
 {
-    /// <summary>Free space that files may not use, so that group info and the logs can still write. On a small disk it is a twentieth of the disk.</summary>
-    private const long MaxReserveBytes = 256 << 20;
-
-    private const int ReserveShare = 20;
-    private const int ReadBytes = 4 * PasticheLimits.ChunkBytes;
-    private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+    private static readonly FileMarks[] AllMarks = [FileMarks.Pinned, FileMarks.Standalone];
 
     private readonly Lock _gate = new();
-    private readonly string _directory;
-    private readonly string _nodeName;
-    private readonly PasticheReporter _reporter;
-    private readonly Lazy<Dictionary<Checksum, long>> _sizes;
+    private readonly Dictionary<Checksum, CachedFile> _files = [];
+    private readonly Dictionary<Checksum, int> _leases = [];
 
-    public FileStore(string directory, string nodeName, PasticheReporter reporter)
-    {
-        (_directory, _nodeName, _reporter) = (directory, nodeName, reporter);
-        _sizes = new(Load);
-    }
+    // Apart from the copies, so that a pin outlasts a damaged copy.
+    private readonly Dictionary<Checksum, FileMarks> _marks = [];
+    private bool _isLoaded;
 
-    /// <summary>Raised when a file is added or dropped.</summary>
+    public CacheLayout Layout => layout;
+
+    public string NodeName => nodeName;
+
+    /// <summary>Raised when a file is added, marked or deleted.</summary>
     public ChangeSignal Changed { get; } = new();
 
-    public string PathOf(Checksum sum) => Path.Join(_directory, sum.Hex);
+    public CachedFile? Find(Checksum sum) => Locked(() => _files.GetValueOrDefault(sum));
+
+    public List<CachedFile> All() => Locked(_files.Values.ToList);
+
+    public (int Count, long SizeBytes) Usage() => Locked(() => (_files.Count, _files.Values.Sum(file => file.SizeBytes)));
+
+    public FileMarks MarksOf(Checksum sum) => Locked(() => _marks.GetValueOrDefault(sum));
+
+    public List<Checksum> ListMissingPins() => Locked(() => _marks.Where(it => it.Value.HasFlag(FileMarks.Pinned) && !_files.ContainsKey(it.Key)).Select(it => it.Key).ToList());
 
     /// <summary>The files that are here, of those named or of all.</summary>
-    public List<HeldFile> List(IReadOnlyCollection<Checksum> only)
+    public List<HeldFile> List(IReadOnlyCollection<Checksum> only) => Locked(() => (only.Count == 0 ? _files.Keys : only.Where(_files.ContainsKey))
+        .Select(sum => new HeldFile { Checksum = sum.ToString(), SizeBytes = _files[sum].SizeBytes, Marks = (uint)_marks.GetValueOrDefault(sum) }).ToList());
+
+    /// <summary>Records a use, and protects the file or its partial download from deletion until the lease is disposed.</summary>
+    public Lease Use(Checksum sum) => Locked(() =>
     {
-        lock (_gate)
-            return [.. (only.Count == 0 ? _sizes.Value.Keys : only.Where(_sizes.Value.ContainsKey)).Select(sum => new HeldFile { Checksum = sum.ToString(), SizeBytes = _sizes.Value[sum] })];
+        _leases[sum] = _leases.GetValueOrDefault(sum) + 1;
+        Touch(sum);
+        return new Lease(() => Locked(() => --_leases[sum] == 0 && _leases.Remove(sum)));
+    });
+
+    /// <summary>Why this node must keep its copy, as a sentence; null if it need not.</summary>
+    public string? FindReasonToKeep(Checksum sum) => retention.IsNeededHere(sum) ? "A program on this node needs it." : Locked(() => FindOwnReason(sum));
+
+    /// <summary>Adds or removes marks durably.</summary>
+    /// <exception cref="DiskException">The disk refuses.</exception>
+    public async Task MarkAsync(Checksum sum, FileMarks marks, bool isSet = true)
+    {
+        foreach (var mark in AllMarks.Where(mark => marks.HasFlag(mark) && MarksOf(sum).HasFlag(mark) != isSet))
+        {
+            await Disk.RunAsync(() => Write(() =>
+            {
+                var folder = Disk.MakeDirectory(layout.FolderOf(mark));
+                using (Enter())
+                {
+                    if (isSet)
+                        File.WriteAllBytes(Path.Join(folder, sum.Hex), []);
+                    else
+                        File.Delete(Path.Join(folder, sum.Hex));
+                    _marks[sum] = isSet ? _marks.GetValueOrDefault(sum) | mark : _marks.GetValueOrDefault(sum) & ~mark;
+                }
+                Posix.FlushDirectory(folder);
+            }));
+            Changed.Raise();
+        }
     }
 
-    /// <summary>Whether an intact copy is here. It reads the whole file, and drops a damaged one.</summary>
-    public async Task<bool> VerifyAsync(Checksum sum, CancellationToken cancellationToken)
+    /// <summary>Flushes a complete and verified file, and renames it into the cache.</summary>
+    /// <exception cref="DiskException">The disk refuses.</exception>
+    public Task AddAsync(Checksum sum, PieceTable table, SafeFileHandle content, string path) => Disk.RunAsync(() => Write(() =>
     {
-        try
+        Posix.Flush(content, path);
+        SaveTable(sum, table);
+        Disk.MakeDirectory(layout.Files);
+        using (Disk.TryOpen(layout.FileOf(sum)))
+        using (Enter())
         {
-            await using var file = Open(sum);
-            if (file is null)
-                return false;
-            await foreach (var _ in ReadAsync(sum, file, cancellationToken))
-                cancellationToken.ThrowIfCancellationRequested();
-            return true;
+            File.Move(path, layout.FileOf(sum), overwrite: true);
+            // A reader that finds the old copy damaged must not delete the new one.
+            if (_files.ContainsKey(sum))
+                _files[sum] = new CachedFile(sum, table.SizeBytes, time.GetUtcNow());
         }
-        catch (InvalidDataException)
-        {
-            return false;
-        }
-    }
+        Posix.FlushDirectory(layout.Files);
+        Locked(() => _files.TryAdd(sum, new CachedFile(sum, table.SizeBytes, time.GetUtcNow())));
+        reporter.Stored(sum, table.SizeBytes);
+        Changed.Raise();
+    }));
 
-    /// <summary>Opens a copy for <see cref="ReadAsync"/>; null if there is none.</summary>
-    public FileStream? Open(Checksum sum)
+    /// <summary>Null if the table is missing or damaged. Verifying the copy makes it again.</summary>
+    public PieceTable? ReadTable(CachedFile file)
     {
-        lock (_gate)
-        {
-            if (!_sizes.Value.ContainsKey(sum))
-                return null;
-        }
+        if (file.SizeBytes <= PasticheLimits.PieceBytes && !File.Exists(layout.TableOf(file.Sum)))
+            return PieceTable.Create(file.SizeBytes, file.SizeBytes == 0 ? [] : Convert.FromHexString(file.Sum.Hex));
         try
         {
-            return new FileStream(PathOf(sum), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0, FileOptions.SequentialScan);
+            return PieceTable.Read(File.ReadAllBytes(layout.TableOf(file.Sum))) is { } table && table.SizeBytes == file.SizeBytes ? table : null;
         }
-        catch (Exception problem) when (problem is FileNotFoundException or DirectoryNotFoundException or UnauthorizedAccessException)
+        catch (Exception problem) when (PasticheFault.IsOfDisk(problem))
         {
-            Forget(sum);
             return null;
         }
     }
 
-    /// <summary>The content of an open copy. Each chunk is valid until the next is asked for.</summary>
-    /// <exception cref="InvalidDataException">After the last chunk: the copy is damaged, and has been dropped.</exception>
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(Checksum sum, FileStream file, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <summary>A table is not flushed, since it can be made again. That of a file of one piece follows from the checksum.</summary>
+    public void SaveTable(Checksum sum, PieceTable table)
     {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        using var lease = MemoryPool<byte>.Shared.Rent(ReadBytes);
-        var buffer = lease.Memory;
-        while (await ReadChunkAsync(file, buffer, cancellationToken) is > 0 and var read)
-        {
-            hash.AppendData(buffer.Span[..read]);
-            for (var start = 0; start < read; start += PasticheLimits.ChunkBytes)
-                yield return buffer[start..Math.Min(read, start + PasticheLimits.ChunkBytes)];
-        }
-        if (Checksum.FromHash(hash.GetHashAndReset()) == sum)
-            yield break;
-        DropDamaged(sum, file);
-        throw new InvalidDataException("Its copy was damaged.");
+        if (table.Count > 1)
+            File.WriteAllBytes(Path.Join(Disk.MakeDirectory(layout.Tables), sum.Hex), table.Raw.Span);
     }
 
-    /// <summary>Checks that a new file of this size fits.</summary>
-    /// <exception cref="DiskException">It does not.</exception>
-    public void DemandRoom(Checksum sum, long sizeBytes)
+    /// <summary>Deletes a copy if <paramref name="mayDelete"/> agrees and nothing uses it meanwhile. Other nodes don't count the copy while that runs.</summary>
+    public async Task<bool> TryDeleteAsync(CachedFile file, string reason, Func<Task<bool>> mayDelete)
     {
-        lock (_gate)
-        {
-            if (_sizes.Value.Count >= PasticheLimits.MaxFiles)
-                throw Refuse(sum, $"Node {_nodeName} holds {PasticheLimits.MaxFiles:N0} files, which is the limit. Delete unused files from {_directory} there, and restart its fulcrum.");
-        }
-        long freeBytes;
+        if (!Locked(() => !file.IsLeaving && (file.IsLeaving = true)))
+            return false;
         try
         {
-            var disk = new DriveInfo(Directory.CreateDirectory(_directory, DirectoryMode).FullName);
-            freeBytes = Math.Max(0, disk.AvailableFreeSpace - Math.Min(MaxReserveBytes, disk.TotalSize / ReserveShare));
+            var lastUse = file.LastUse;
+            if (!await mayDelete() || retention.IsNeededHere(file.Sum) || !Delete(file, () => file.LastUse == lastUse && FindOwnReason(file.Sum) is null))
+                return false;
         }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        finally
         {
-            throw Unwritable(sum, problem);
+            file.IsLeaving = false;
         }
-        if (sizeBytes > freeBytes)
-            throw Refuse(sum, $"The disk of node {_nodeName} is full: the file needs {Megabytes(sizeBytes)}, and {_directory} has room for {Megabytes(freeBytes)}. Free some space there.");
+        await MarkAsync(file.Sum, FileMarks.Standalone, isSet: false);
+        Locked(() => _marks.GetValueOrDefault(file.Sum) == FileMarks.None && _marks.Remove(file.Sum));
+        reporter.Deleted(file.Sum, file.SizeBytes, reason);
+        return true;
     }
 
-    /// <summary>Adds a file durably. Call <see cref="DemandRoom"/> first.</summary>
-    /// <param name="content">Must not throw <see cref="IOException"/>, which is taken for this disk's.</param>
-    /// <exception cref="InvalidDataException">The content has another size or checksum.</exception>
-    /// <exception cref="DiskException">The disk is full or refuses.</exception>
-    public async Task AddAsync(Checksum sum, long sizeBytes, IAsyncEnumerable<ReadOnlyMemory<byte>> content, CancellationToken cancellationToken)
+    public void DropDamaged(CachedFile file)
+    {
+        if (Delete(file, () => true))
+            reporter.Damaged(file.Sum);
+    }
+
+    /// <summary>The partial downloads that no transfer is working on.</summary>
+    public List<FileInfo> ListIdlePartials() => Locked(() => CacheLayout.List(layout.Partials).Where(it => !_leases.ContainsKey(it.Sum)).Select(it => it.File).ToList());
+
+    public void DeleteIdlePartials(TimeSpan minAge)
+    {
+        using (Enter())
+            ListIdlePartials().FindAll(file => time.GetUtcNow() - file.LastWriteTimeUtc >= minAge).ForEach(file => Disk.TryDelete(file.FullName));
+    }
+
+    /// <summary>Runs a write, and turns its failure into a <see cref="DiskException"/> that names this node.</summary>
+    public T Write<T>(Func<T> write)
     {
         try
         {
-            await VerifiedFile.WriteAsync(PathOf(sum), sum, sizeBytes, content, cancellationToken);
-            // The directory and its parent may be new as well.
-            var parent = Path.GetDirectoryName(_directory)!;
-            Posix.FlushDirectory(parent);
-            Posix.FlushDirectory(Path.GetDirectoryName(parent)!);
+            return write();
         }
-        catch (IOException problem)
+        catch (Exception problem) when (PasticheFault.IsOfDisk(problem) && problem is not DiskException)
         {
-            throw Unwritable(sum, problem);
+            throw new DiskException($"The disk of node {nodeName} is full or can't be written: {problem.Message.TrimEnd('.')}. Free some space in {layout.Root}, or repair the disk.");
         }
-        lock (_gate)
-            _sizes.Value[sum] = sizeBytes;
-        _reporter.Stored(sum, sizeBytes);
+    }
+
+    /// <inheritdoc cref="Write{T}"/>
+    public void Write(Action write) => Write(() =>
+    {
+        write();
+        return true;
+    });
+
+    private string? FindOwnReason(Checksum sum) =>
+        _marks.GetValueOrDefault(sum).HasFlag(FileMarks.Pinned) ? "It is pinned; see 'crux files unpin'." : _leases.ContainsKey(sum) ? "It is being transferred; try again." : null;
+
+    private bool Delete(CachedFile file, Func<bool> holds)
+    {
+        // The kernel frees the blocks when this handle closes, which is outside the lock.
+        using (Disk.TryOpen(layout.FileOf(file.Sum)))
+        using (Enter())
+        {
+            if (_files.GetValueOrDefault(file.Sum) != file || !holds())
+                return false;
+            _files.Remove(file.Sum);
+            Disk.TryDelete(layout.FileOf(file.Sum));
+            Disk.TryDelete(layout.TableOf(file.Sum));
+        }
         Changed.Raise();
+        return true;
     }
 
-    // A read error ends the content early, so the checksum fails and the copy is replaced like any damaged one.
-    private static async ValueTask<int> ReadChunkAsync(FileStream file, Memory<byte> buffer, CancellationToken cancellationToken)
+    private void Touch(Checksum sum)
     {
+        if (!_files.TryGetValue(sum, out var file))
+            return;
+        file.LastUse = time.GetUtcNow();
         try
         {
-            return await file.ReadAsync(buffer, cancellationToken);
+            File.SetLastWriteTimeUtc(layout.FileOf(sum), file.LastUse.UtcDateTime);
         }
-        catch (IOException)
+        catch (Exception problem) when (PasticheFault.IsOfDisk(problem))
         {
-            return 0;
+            // A read-only disk still serves its files.
         }
     }
 
-    private static string Megabytes(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e6:0.0##} MB");
-
-    private DiskException Unwritable(Checksum sum, Exception problem) =>
-        Refuse(sum, $"The disk of node {_nodeName} is full or can't be written: {problem.Message.TrimEnd('.')}. Free some space in {_directory}, or repair the disk.");
-
-    private DiskException Refuse(Checksum sum, string reason)
+    private T Locked<T>(Func<T> work)
     {
-        _reporter.NotStored(sum, reason);
-        return new DiskException(reason);
+        using (Enter())
+            return work();
     }
 
-    private void DropDamaged(Checksum sum, FileStream damaged)
+    private Lock.Scope Enter()
     {
+        var scope = _gate.EnterScope();
+        if (!_isLoaded)
+            Load();
+        return scope;
+    }
+
+    private void Load()
+    {
+        _isLoaded = true;
         try
         {
-            // A slow reader of the damaged copy must not delete the good one that has replaced it meanwhile.
-            if (File.GetLastWriteTimeUtc(damaged.SafeFileHandle) != File.GetLastWriteTimeUtc(PathOf(sum)))
-                return;
-            File.Delete(PathOf(sum));
-        }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
-        {
-            // The file stays on a read-only disk, and this node no longer offers it.
-        }
-        _reporter.Damaged(sum);
-        Forget(sum);
-    }
-
-    private void Forget(Checksum sum)
-    {
-        lock (_gate)
-            _sizes.Value.Remove(sum);
-        Changed.Raise();
-    }
-
-    private Dictionary<Checksum, long> Load()
-    {
-        var sizes = new Dictionary<Checksum, long>();
-        try
-        {
-            var files = Directory.Exists(_directory) ? new DirectoryInfo(_directory).GetFiles() : [];
-            foreach (var file in files)
+            foreach (var mark in AllMarks)
             {
-                if (Checksum.TryParse(file.Name, out var sum, out _) && sum.Hex == file.Name)
-                    sizes[sum] = file.Length;
+                foreach (var (sum, _) in CacheLayout.List(layout.FolderOf(mark)))
+                    _marks[sum] = _marks.GetValueOrDefault(sum) | mark;
             }
-            // Transfers that a crash interrupted.
-            foreach (var file in files.Where(file => file.Extension == ".tmp"))
+            // A copy that was cut to nothing has no piece whose hash could fail.
+            foreach (var (sum, file) in CacheLayout.List(layout.Files).Where(it => it.File.Length > 0 || it.Sum == Checksum.Empty))
+                _files[sum] = new CachedFile(sum, file.Length, file.LastWriteTimeUtc);
+            // Uploads that a crash interrupted.
+            foreach (var file in Disk.List(layout.Files).Where(file => file.Extension == ".tmp"))
                 file.Delete();
         }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        catch (Exception problem) when (PasticheFault.IsOfDisk(problem))
         {
-            _reporter.Unreadable(_directory, problem.Message);
+            reporter.Unreadable(layout.Files, problem.Message);
         }
-        return sizes;
     }
 }

@@ -26,10 +26,10 @@ public static class VerifiedFile
             {
                 if (await CopyAsync(content, file, sizeBytes, cancellationToken) != sum || file.Position != sizeBytes)
                     throw Mismatch();
-                await RunBlocking(() => DurableFile.Flush(file, path));
+                await Disk.RunAsync(() => DurableFile.Flush(file, path));
             }
             File.Move(temporary, path, overwrite: true);
-            await RunBlocking(() => Posix.FlushDirectory(directory));
+            await Disk.RunAsync(() => Posix.FlushDirectory(directory));
         }
         catch (UnauthorizedAccessException problem)
         {
@@ -54,9 +54,6 @@ public static class VerifiedFile
         }
         return Checksum.FromHash(hash.GetHashAndReset());
     }
-
-    // Flushing a large file takes seconds, and the pool's few threads also serve the flock.
-    private static Task RunBlocking(Action flush) => Task.Factory.StartNew(flush, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private static InvalidDataException Mismatch() => new("The bytes do not match their checksum.");
 }

@@ -1,4 +1,5 @@
 using Crux.Node.Systems;
+using Grpc.Core;
 
 namespace Crux.Pastiche.Holders;
 
@@ -28,6 +29,24 @@ internal sealed class FileNetwork(NodeContext context)
     public FilePeer.FilePeerClient Connect(Member member) => new(context.Peers.Connect(member));
 
     public DateTime DeadlineIn(TimeSpan span) => Time.GetUtcNow().UtcDateTime + span;
+
+    /// <summary>Makes one call; null if the node is unreachable, refuses or takes longer than <paramref name="limit"/>.</summary>
+    public async Task<T?> TryCallAsync<T>(Holder node, TimeSpan limit, Func<FilePeer.FilePeerClient, CallOptions, AsyncUnaryCall<T>> start, CancellationToken cancellationToken)
+        where T : class
+    {
+        try
+        {
+            if (await ResolveAsync(node, cancellationToken) is not { } member)
+                return null;
+            using var call = start(Connect(member), new CallOptions(deadline: DeadlineIn(limit), cancellationToken: cancellationToken));
+            return await call;
+        }
+        catch (Exception problem) when (PasticheFault.IsCallFailure(problem))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return null;
+        }
+    }
 
     /// <summary>The reachable member that a holder names; null if there is none.</summary>
     public async Task<Member?> ResolveAsync(Holder holder, CancellationToken cancellationToken)

@@ -8,7 +8,18 @@ internal sealed class HolderLookup(HolderTable table, InventoryDriver inventory,
     private const int MaxAsked = 16;
 
     /// <summary>A node that takes longer is treated as if it had not answered. It is less than the default timeout of the CLI.</summary>
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(3);
+
+    /// <summary>Enough to read the largest file from a slow disk.</summary>
+    private static readonly TimeSpan VerifyLimit = TimeSpan.FromMinutes(5);
+
+    /// <summary>Whether a node says that it has a copy and is not evicting it.</summary>
+    /// <param name="verify">The node reads its copy first.</param>
+    public async Task<bool> ConfirmAsync(Holder holder, Checksum sum, bool verify, CancellationToken cancellationToken)
+    {
+        var request = new ConfirmRequest { Checksum = sum.ToString(), Verify = verify };
+        return await network.TryCallAsync(holder, verify ? VerifyLimit : AnswerLimit, (peer, options) => peer.ConfirmAsync(request, options), cancellationToken) is { Held: true };
+    }
 
     /// <summary>What this node's own table says. Only the leader's is filled.</summary>
     public FileListing ReadTable(IReadOnlyCollection<Checksum> only)
@@ -24,7 +35,7 @@ internal sealed class HolderLookup(HolderTable table, InventoryDriver inventory,
         if (view.Leader == view.Self)
             return ReadTable(only);
         return view.Leader is { } id && view.Find(id) is { } leader
-            ? await TryAsync(() => network.Connect(leader).LocateAsync(RequestFor(only), deadline: network.DeadlineIn(AnswerLimit), cancellationToken: cancellationToken), cancellationToken)
+            ? await network.TryCallAsync(FileNetwork.HolderOf(leader), AnswerLimit, (peer, options) => peer.LocateAsync(RequestFor(only), options), cancellationToken)
             : null;
     }
 
@@ -36,7 +47,7 @@ internal sealed class HolderLookup(HolderTable table, InventoryDriver inventory,
         var peers = FileNetwork.LiveMembers(view).Where(member => member.Id != view.Self).Shuffle().Take(MaxAsked).ToList();
         var fromLeader = AskLeaderAsync(only, cancellationToken);
         var answers = await Task.WhenAll(peers.Select(peer =>
-            TryAsync(() => network.Connect(peer).HoldingsAsync(RequestFor(only), deadline: network.DeadlineIn(limit ?? AnswerLimit), cancellationToken: cancellationToken), cancellationToken)));
+            network.TryCallAsync(FileNetwork.HolderOf(peer), limit ?? AnswerLimit, (client, options) => client.HoldingsAsync(RequestFor(only), options), cancellationToken)));
         var inventories = new Dictionary<NodeId, Inventory> { [view.Self] = inventory.Describe(only) };
         foreach (var (peer, answer) in peers.Zip(answers))
         {
@@ -49,18 +60,4 @@ internal sealed class HolderLookup(HolderTable table, InventoryDriver inventory,
     }
 
     private static ListFilesRequest RequestFor(IReadOnlyCollection<Checksum> only) => new() { Checksums = { only.Select(sum => sum.ToString()) } };
-
-    private static async Task<T?> TryAsync<T>(Func<Grpc.Core.AsyncUnaryCall<T>> start, CancellationToken cancellationToken) where T : class
-    {
-        try
-        {
-            using var call = start();
-            return await call;
-        }
-        catch (Exception problem) when (PasticheFault.IsCallFailure(problem))
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            return null;
-        }
-    }
 }

@@ -7,14 +7,18 @@ internal sealed class HolderTable
     /// <summary>Holders named in one listing, over all its files. The others are only counted.</summary>
     private const int MaxNamedHolders = 30_000;
 
+    /// <summary>Nodes with offered directories that one listing names, chosen at random.</summary>
+    private const int MaxOffering = 32;
+
+    private readonly HashSet<NodeId> _offering = [];
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeId, Report> _reports = [];
-    private readonly SortedDictionary<string, Dictionary<NodeId, long>> _files = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, Dictionary<NodeId, (long SizeBytes, uint Marks)>> _files = new(StringComparer.Ordinal);
 
     /// <summary>Raised when an inventory arrives or ends.</summary>
     public ChangeSignal Changed { get; } = new();
 
-    /// <summary>Replaces what is known of a node. Entries that are malformed or over the limit are ignored.</summary>
+    /// <summary>The first inventory of a session replaces what is known of a node, and later ones change it. Entries that are malformed or over the limit are ignored.</summary>
     /// <param name="session">Identifies the call that brought the inventory.</param>
     public void Set(NodeId node, object session, Inventory inventory)
     {
@@ -23,13 +27,24 @@ internal sealed class HolderTable
         var files = inventory.Files.Take(PasticheLimits.MaxFiles).Where(file => Checksum.TryParse(file.Checksum, out var sum, out _) && sum.ToString() == file.Checksum).ToList();
         lock (_gate)
         {
-            Clear(node);
-            _reports[node] = new Report(session, holder, [.. files.Select(file => file.Checksum).Distinct()]);
-            foreach (var file in files)
+            if (!_reports.TryGetValue(node, out var report) || report.Session != session)
             {
+                // A change that an older session sent late.
+                if (inventory.Node is null)
+                    return;
+                Clear(node);
+                _reports[node] = report = new Report(session, holder, []);
+            }
+            if (inventory.Offers)
+                _offering.Add(node);
+            foreach (var sum in inventory.Removed.Where(report.Checksums.Remove))
+                Remove(sum, node);
+            foreach (var file in files.Where(file => report.Checksums.Count < PasticheLimits.MaxFiles || report.Checksums.Contains(file.Checksum)))
+            {
+                report.Checksums.Add(file.Checksum);
                 if (!_files.TryGetValue(file.Checksum, out var holders))
                     _files[file.Checksum] = holders = [];
-                holders[node] = file.SizeBytes;
+                holders[node] = (file.SizeBytes, file.Marks);
             }
         }
         Changed.Raise();
@@ -53,11 +68,12 @@ internal sealed class HolderTable
         lock (_gate)
         {
             var sums = only.Count == 0 ? [.. _files.Keys] : only.Select(sum => sum.ToString()).Distinct().Where(_files.ContainsKey).Order(StringComparer.Ordinal).ToList();
-            var named = MaxNamedHolders / Math.Clamp(sums.Count, 1, PasticheLimits.MaxFiles);
+            var named = MaxNamedHolders / Math.Clamp(sums.Count, 1, PasticheLimits.MaxListedFiles);
             return new FileListing
             {
-                Files = { sums.Take(PasticheLimits.MaxFiles).Select(sum => Locate(sum, counts, named)).Where(file => file.Holders.Count > 0) },
-                Truncated = sums.Count > PasticheLimits.MaxFiles,
+                Files = { sums.Take(PasticheLimits.MaxListedFiles).Select(sum => Locate(sum, counts, named)).Where(file => file.Holders.Count > 0) },
+                Truncated = sums.Count > PasticheLimits.MaxListedFiles,
+                Offering = { _offering.Where(counts).Shuffle().Take(MaxOffering).Select(node => _reports[node].Holder) },
             };
         }
     }
@@ -75,7 +91,8 @@ internal sealed class HolderTable
         return new FileLocation
         {
             Checksum = sum,
-            SizeBytes = holders.Select(pair => pair.Value).DefaultIfEmpty().Max(),
+            SizeBytes = holders.Select(pair => pair.Value.SizeBytes).DefaultIfEmpty().Max(),
+            Marks = holders.Aggregate(0u, (marks, pair) => marks | pair.Value.Marks),
             Holders = { holders.Take(named).Select(pair => _reports[pair.Key].Holder) },
             MoreHolders = Math.Max(0, holders.Count - named),
         };
@@ -85,12 +102,16 @@ internal sealed class HolderTable
     {
         if (!_reports.Remove(node, out var report))
             return;
+        _offering.Remove(node);
         foreach (var sum in report.Checksums)
-        {
-            if (_files[sum].Remove(node) && _files[sum].Count == 0)
-                _files.Remove(sum);
-        }
+            Remove(sum, node);
     }
 
-    private sealed record Report(object Session, Holder Holder, string[] Checksums);
+    private void Remove(string sum, NodeId node)
+    {
+        if (_files[sum].Remove(node) && _files[sum].Count == 0)
+            _files.Remove(sum);
+    }
+
+    private sealed record Report(object Session, Holder Holder, HashSet<string> Checksums);
 }

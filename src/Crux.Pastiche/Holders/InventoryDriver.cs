@@ -1,20 +1,25 @@
+using System.Runtime.CompilerServices;
 using Crux.Pastiche.Cache;
 
 namespace Crux.Pastiche.Holders;
 
 /// <summary>Keeps the leader informed of what this node holds. A node without files opens no stream.</summary>
-internal sealed class InventoryDriver(FileStore store, HolderTable table, FileNetwork network)
+/// <param name="offers">Whether the node offers local directories, which it reports even with an empty cache.</param>
+internal sealed class InventoryDriver(FileStore store, HolderTable table, FileNetwork network, bool offers)
 {
     /// <summary>The mean wait after a failed report. It doubles up to <see cref="LongestRetry"/>, because an old leader never accepts one.</summary>
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(30);
 
-    public Inventory Describe(IReadOnlyCollection<Checksum> only) => new() { Node = network.Self, Files = { store.List(only) } };
+    /// <summary>The least time between two reports, so that one serves a burst of changes.</summary>
+    private static readonly TimeSpan ReportPause = TimeSpan.FromMilliseconds(100);
+
+    public Inventory Describe(IReadOnlyCollection<Checksum> only) => new() { Node = network.Self, Files = { store.List(only) }, Offers = offers };
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        while (store.Changed.Next is var changed && store.List([]).Count == 0)
+        while (store.Changed.Next is var changed && store.Usage().Count == 0 && !offers)
             await changed.WaitAsync(stopping);
         while (true)
         {
@@ -66,12 +71,8 @@ internal sealed class InventoryDriver(FileStore store, HolderTable table, FileNe
     {
         try
         {
-            while (true)
-            {
-                var changed = store.Changed.Next;
-                table.Set(network.SelfId, this, Describe([]));
-                await changed.WaitAsync(term);
-            }
+            await foreach (var report in ReportsAsync(term))
+                table.Set(network.SelfId, this, report);
         }
         finally
         {
@@ -82,12 +83,33 @@ internal sealed class InventoryDriver(FileStore store, HolderTable table, FileNe
     private async Task ReportRemotelyAsync(Member leader, CancellationToken term)
     {
         using var call = network.Connect(leader).Report(cancellationToken: term);
-        while (!call.ResponseAsync.IsCompleted)
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(term);
+        async Task SendAsync()
         {
-            var changed = store.Changed.Next;
-            await call.RequestStream.WriteAsync(Describe([]), term);
-            await Task.WhenAny(changed, call.ResponseAsync);
+            await foreach (var report in ReportsAsync(end.Token))
+                await call.RequestStream.WriteAsync(report, end.Token);
         }
-        await call.ResponseAsync;
+        var sending = SendAsync();
+        var first = await Task.WhenAny(sending, call.ResponseAsync);
+        await end.CancelAsync();
+        await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first;
+    }
+
+    /// <summary>The whole inventory, and then each change to it.</summary>
+    private async IAsyncEnumerable<Inventory> ReportsAsync([EnumeratorCancellation] CancellationToken term)
+    {
+        for (Inventory? last = null; ;)
+        {
+            var (changed, now) = (store.Changed.Next, Describe([]));
+            yield return last is null ? now : new Inventory
+            {
+                Files = { now.Files.Except(last.Files) },
+                Removed = { last.Files.Select(file => file.Checksum).Except(now.Files.Select(file => file.Checksum)) },
+            };
+            last = now;
+            await Task.Delay(ReportPause, network.Time, term);
+            await changed.WaitAsync(term);
+        }
     }
 }

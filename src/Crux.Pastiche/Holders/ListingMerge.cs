@@ -16,14 +16,17 @@ internal static class ListingMerge
             if (!files.TryGetValue(known.Checksum, out var file))
                 files[known.Checksum] = file = new FileLocation { Checksum = known.Checksum, SizeBytes = known.SizeBytes };
             file.Holders.Add(known.Holders.Where(holder => !answered.Contains(holder.NodeId)));
+            if (known.MoreHolders > 0 || known.Holders.Any(holder => !answered.Contains(holder.NodeId)))
+                file.Marks |= known.Marks;
             // Where the leader only counted some holders, those that answered may be among them.
             if (known.MoreHolders > 0)
                 file.MoreHolders = Math.Max(0, known.Holders.Count + known.MoreHolders - file.Holders.Count);
         }
         return new FileListing
         {
-            Files = { files.Values.Where(file => file.Holders.Count > 0).OrderBy(file => file.Checksum, StringComparer.Ordinal).Take(PasticheLimits.MaxFiles) },
-            Truncated = fromLeader.Truncated || listing.Truncated || files.Count > PasticheLimits.MaxFiles,
+            Files = { files.Values.Where(file => file.Holders.Count > 0).OrderBy(file => file.Checksum, StringComparer.Ordinal).Take(PasticheLimits.MaxListedFiles) },
+            Offering = { fromLeader.Offering.UnionBy(listing.Offering, holder => holder.NodeId) },
+            Truncated = fromLeader.Truncated || listing.Truncated || files.Count > PasticheLimits.MaxListedFiles,
         };
     }
 }

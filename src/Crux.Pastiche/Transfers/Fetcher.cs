@@ -1,75 +1,84 @@
-using System.Runtime.CompilerServices;
+using System.Collections.Concurrent;
 using Crux.Pastiche.Cache;
-using Crux.Pastiche.Holders;
-using Grpc.Core;
+using Crux.Pastiche.Swarm;
+using Google.Protobuf;
 
 namespace Crux.Pastiche.Transfers;
 
-/// <summary>Gets a verified copy of a file into this node's cache, trying one holder after another.</summary>
+/// <summary>Gets a verified copy of a file into this node's cache.</summary>
 /// <remarks>Thread-safe. Concurrent calls for one file share one transfer, which goes on when its callers give up.</remarks>
-internal sealed class Fetcher(FileStore store, HolderLookup lookup, FileNetwork network, PasticheReporter reporter) : IDisposable
+internal sealed class Fetcher(SwarmContext node, Verifier verifier, OfferedDirectories offered, CancellationToken stopping) : IDisposable
 {
-    /// <summary>Downloads at once; others wait. A connection between two nodes has 64 streams for all systems.</summary>
-    private const int MaxDownloads = 4;
+    /// <summary>Downloads at once; others wait.</summary>
+    private const int MaxDownloads = 6;
 
-    /// <summary>Holders tried from each answer of a look-up.</summary>
-    private const int MaxSources = 8;
+    /// <summary>Piece tables tried for one file, where nodes disagree.</summary>
+    private const int MaxTables = 4;
+
+    private const int MaxNamedFailures = 8;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<Checksum, Task> _running = [];
-    private readonly SemaphoreSlim _downloads = new(MaxDownloads);
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly ConcurrentDictionary<Checksum, Download> _downloads = new();
+    private readonly SemaphoreSlim _places = new(MaxDownloads);
+
+    public Download? Find(Checksum sum) => _downloads.GetValueOrDefault(sum);
+
+    /// <summary>How far a fetch has come, whether it downloads or verifies. The size is 0 while it is unknown.</summary>
+    public (long DoneBytes, long SizeBytes) ProgressOf(Checksum sum) =>
+        Find(sum)?.File is { } partial ? (partial.DoneBytes, partial.Table.SizeBytes) : node.Store.Find(sum) is { } file ? (file.VerifiedBytes, file.SizeBytes) : default;
 
     /// <summary>Returns when an intact copy is on disk.</summary>
-    /// <param name="sources">Holders to try before looking for others.</param>
-    /// <exception cref="IOException">No reachable node has the file, or the disk is full.</exception>
-    public Task FetchAsync(Checksum sum, IReadOnlyList<Holder> sources, CancellationToken cancellationToken)
+    /// <exception cref="IOException">No reachable node has the file, or there is no room.</exception>
+    public Task FetchAsync(Checksum sum, CancellationToken cancellationToken) => KeepAsync(new KeepRequest { Checksum = sum.ToString() }, cancellationToken);
+
+    /// <summary>The same, with holders to try first and marks to add.</summary>
+    public async Task KeepAsync(KeepRequest request, CancellationToken cancellationToken)
     {
+        var sum = PasticheFault.Parse(request.Checksum);
+        using var use = node.Store.Use(sum);
+        Task? transfer;
         lock (_gate)
         {
-            if (_stopping.IsCancellationRequested)
-                return Task.FromException(Stopped());
-            if (!_running.TryGetValue(sum, out var transfer))
-                _running[sum] = transfer = Task.Run(() => RunAsync(sum, sources), CancellationToken.None);
-            return transfer.WaitAsync(cancellationToken);
+            if (stopping.IsCancellationRequested)
+                throw Stopped();
+            if (!_running.TryGetValue(sum, out transfer))
+                _running[sum] = transfer = Task.Run(() => RunAsync(sum, request), CancellationToken.None);
         }
+        await transfer.WaitAsync(cancellationToken);
+        await node.Store.MarkAsync(sum, (FileMarks)request.Marks);
     }
 
-    /// <summary>Ends all transfers, and waits until their temporary files are gone.</summary>
-    public async Task StopAsync()
+    /// <summary>Waits for the transfers to end, once the node is stopping.</summary>
+    public Task DrainAsync()
     {
-        await _stopping.CancelAsync();
-        Task all;
         lock (_gate)
-            all = Task.WhenAll(_running.Values);
-        await all.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return Task.WhenAll(_running.Values);
     }
 
-    public void Dispose()
-    {
-        _stopping.Dispose();
-        _downloads.Dispose();
-    }
+    public void Dispose() => _places.Dispose();
 
     private static IOException Stopped() => new("The node is stopping.");
 
-    private static IEnumerable<Holder> Sample(FileListing? listing) => listing?.Files.SelectMany(file => file.Holders).Shuffle().Take(MaxSources) ?? [];
-
-    private static async IAsyncEnumerable<ReadOnlyMemory<byte>> ContentOf(IAsyncStreamReader<FileChunk> chunks, CancellationTokenSource stall)
+    private async Task RunAsync(Checksum sum, KeepRequest request)
     {
-        for (stall.CancelAfter(PasticheLimits.StallLimit); await chunks.MoveNext(stall.Token); stall.CancelAfter(PasticheLimits.StallLimit))
-            yield return chunks.Current.Data.Memory;
-        stall.CancelAfter(Timeout.InfiniteTimeSpan);
-    }
-
-    private async Task RunAsync(Checksum sum, IReadOnlyList<Holder> sources)
-    {
+        using var use = node.Store.Use(sum);
         try
         {
-            if (!await store.VerifyAsync(sum, _stopping.Token))
-                await DownloadAsync(sum, sources, _stopping.Token);
+            if (await verifier.VerifyAsync(sum, stopping) || await DownloadAsync(sum, request) is not { } failures || await offered.ImportAsync(sum, stopping))
+                return;
+            var reasons = string.Concat(failures.Distinct().Take(MaxNamedFailures).Select(text => $" {text}"));
+            throw new IOException($"No reachable node has an intact copy of {sum}.{reasons} Bring back a node that holds it, or publish or put it again.");
         }
-        catch (Exception problem) when (PasticheFault.IsCallFailure(problem) && _stopping.IsCancellationRequested)
+        catch (DiskException problem)
+        {
+            // After a failed flush, what reads back correctly may not be on the disk.
+            Disk.TryDelete(node.Store.Layout.PartialOf(sum));
+            if (!request.IsRepair)
+                node.Reporter.NotStored(sum, problem.Message);
+            throw;
+        }
+        catch (Exception problem) when (PasticheFault.IsCallFailure(problem) && stopping.IsCancellationRequested)
         {
             throw Stopped();
         }
@@ -80,58 +89,27 @@ internal sealed class Fetcher(FileStore store, HolderLookup lookup, FileNetwork 
         }
     }
 
-    private async Task DownloadAsync(Checksum sum, IReadOnlyList<Holder> sources, CancellationToken stopping)
+    /// <summary>Returns null on success, and else why each neighbour failed.</summary>
+    private async Task<List<string>?> DownloadAsync(Checksum sum, KeepRequest request)
     {
-        var tried = new HashSet<string>(StringComparer.Ordinal) { network.SelfId.ToString() };
-        var failures = new List<string>();
-        await foreach (var holder in FindHoldersAsync(sum, sources, stopping))
-        {
-            if (!tried.Add(holder.NodeId) || await network.ResolveAsync(holder, stopping) is not { } member)
-                continue;
-            try
-            {
-                await PullAsync(sum, member, stopping);
-                return;
-            }
-            catch (Exception problem) when ((problem is InvalidDataException || PasticheFault.IsCallFailure(problem)) && !stopping.IsCancellationRequested)
-            {
-                var reason = problem is InvalidDataException ? problem.Message : PasticheFault.Explain(problem);
-                reporter.SourceFailed(member.Name, sum, reason);
-                failures.Add($" {member.Name}: {reason}");
-            }
-        }
-        throw new IOException($"No reachable node has an intact copy of {sum}.{string.Concat(failures.Take(MaxSources))} Bring back a node that holds it, or publish or put it again.");
-    }
-
-    private async IAsyncEnumerable<Holder> FindHoldersAsync(Checksum sum, IReadOnlyList<Holder> sources, [EnumeratorCancellation] CancellationToken stopping)
-    {
-        foreach (var holder in sources.Take(MaxSources))
-            yield return holder;
-        foreach (var holder in Sample(await lookup.AskLeaderAsync([sum], stopping)))
-            yield return holder;
-        foreach (var holder in Sample(await lookup.ListAsync([sum], stopping)))
-            yield return holder;
-        // An overloaded holder may have missed the short limit.
-        foreach (var holder in Sample(await lookup.ListAsync([sum], stopping, PasticheLimits.StallLimit)))
-            yield return holder;
-    }
-
-    private async Task PullAsync(Checksum sum, Member source, CancellationToken stopping)
-    {
-        await _downloads.WaitAsync(stopping);
+        await _places.WaitAsync(stopping);
         try
         {
-            using var stall = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-            stall.CancelAfter(PasticheLimits.StallLimit);
-            using var call = network.Connect(source).Read(new FileRequest { Checksum = sum.ToString() }, cancellationToken: stall.Token);
-            if (!await call.ResponseStream.MoveNext(stall.Token) || call.ResponseStream.Current is not { HasSizeBytes: true, SizeBytes: >= 0 and <= PasticheLimits.MaxFileBytes } head)
-                throw new InvalidDataException("It sent no valid size.");
-            store.DemandRoom(sum, head.SizeBytes);
-            await store.AddAsync(sum, head.SizeBytes, ContentOf(call.ResponseStream, stall), stopping);
+            var (rejectedTables, failures) = (new HashSet<ByteString>(), new List<string>());
+            while (true)
+            {
+                using var download = _downloads[sum] = new Download(sum, request.IsRepair, rejectedTables, node, stopping);
+                if (await download.RunAsync(request.Sources) || node.Store.Find(sum) is not null)
+                    return null;
+                failures.AddRange(download.Neighbours.ListFailures());
+                if (!download.IsTableInDoubt || rejectedTables.Count == MaxTables)
+                    return failures;
+            }
         }
         finally
         {
-            _downloads.Release();
+            _downloads.TryRemove(sum, out _);
+            _places.Release();
         }
     }
 }

@@ -64,14 +64,16 @@ internal sealed class RepairDriver(HolderTable table, Fetcher fetcher, FileNetwo
             if (network.View.Current.Leader != network.SelfId)
                 return;
             var sum = Checksum.Parse(file.Checksum);
-            var replication = new Replication(sum, file.SizeBytes, file.Holders, fetcher, network);
+            var replication = new Replication(sum, file.SizeBytes, file.Holders, fetcher, network) { Marks = (FileMarks)file.Marks, IsRepair = true };
             try
             {
                 await replication.RunAsync([], token);
             }
             catch (IOException problem)
             {
-                reporter.NotRepaired(sum, failure = problem.Message);
+                // One line for each round: with full caches, thousands of files may fail alike.
+                if (Interlocked.Exchange(ref failure, problem.Message) is null)
+                    reporter.NotRepaired(sum, problem.Message);
             }
             if (replication.Holders.Count > file.Holders.Count)
                 reporter.Repaired(sum, replication.Holders.Count);

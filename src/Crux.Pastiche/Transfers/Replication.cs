@@ -11,7 +11,7 @@ internal sealed class Replication(Checksum sum, long sizeBytes, IEnumerable<Hold
     private const int MaxFailures = 16;
 
     /// <summary>A copy may take <see cref="PasticheLimits.StallLimit"/> twice, plus its size at this rate.</summary>
-    private const long SlowestBytesPerSecond = 256 << 10;
+    private const long SlowestBytesPerSecond = 32 << 10;
 
     /// <summary>How often the nodes that did not answer are tried again. A node that has just died leaves the view meanwhile.</summary>
     private const int MaxRetries = 15;
@@ -20,6 +20,12 @@ internal sealed class Replication(Checksum sum, long sizeBytes, IEnumerable<Hold
 
     private readonly Dictionary<NodeId, (string Name, Exception Problem)> _failures = [];
     private volatile Holder[] _holders = [.. holders];
+
+    /// <summary>What the new copies are marked with.</summary>
+    public FileMarks Marks { get; init; }
+
+    /// <summary>Whether the copies replace lost ones.</summary>
+    public bool IsRepair { get; init; }
 
     /// <summary>The nodes that have the file so far. Any thread may read it.</summary>
     public IReadOnlyList<Holder> Holders => _holders;
@@ -83,13 +89,13 @@ internal sealed class Replication(Checksum sum, long sizeBytes, IEnumerable<Hold
     {
         try
         {
+            var request = new KeepRequest { Checksum = sum.ToString(), Sources = { _holders }, Marks = (uint)Marks, IsRepair = IsRepair };
             if (target.Id == network.SelfId)
             {
-                await fetcher.FetchAsync(sum, _holders, cancellationToken);
+                await fetcher.KeepAsync(request, cancellationToken);
                 return null;
             }
             var limit = (2 * PasticheLimits.StallLimit) + TimeSpan.FromSeconds(Math.Clamp(sizeBytes, 0, PasticheLimits.MaxFileBytes) / SlowestBytesPerSecond);
-            var request = new KeepRequest { Checksum = sum.ToString(), Sources = { _holders } };
             await network.Connect(target).KeepAsync(request, deadline: network.DeadlineIn(limit), cancellationToken: cancellationToken);
             return null;
         }

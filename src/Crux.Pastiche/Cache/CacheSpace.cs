@@ -1,0 +1,115 @@
+using System.Globalization;
+using Crux.Node;
+
+namespace Crux.Pastiche.Cache;
+
+/// <summary>Keeps the cache within its quota, its number of files, and the disk's minimum of free space.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class CacheSpace(FileStore store, Evictor evictor, FileCacheOptions options, TimeProvider time) : IDisposable
+{
+    /// <summary>The default minimum of free space, so that group info and the logs can still write. On a small disk it is a twentieth of the disk.</summary>
+    private const long DefaultMinFreeBytes = 256 << 20;
+
+    private const int SmallDiskShare = 20;
+
+    /// <summary>Plans for one reservation. A plan falls short when holders don't confirm, or another transfer takes the room.</summary>
+    private const int MaxPlans = 4;
+
+    /// <summary>After a repair found nothing to evict, other repairs don't search for this long. The leader may have thousands to try.</summary>
+    private static readonly TimeSpan RepairPause = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _gate = new();
+    private readonly SemaphoreSlim _evicting = new(1);
+    private long _reservedBytes;
+    private long? _repairFailedAt;
+
+    /// <summary>Set while the cache is over a limit and can evict nothing more.</summary>
+    public string? Warning { get; private set; }
+
+    /// <summary>Makes room, and counts it against the quota until the lease is disposed. If eviction can't free enough, nothing is evicted.</summary>
+    /// <param name="allocate">Takes the space on the disk. No other reservation runs meanwhile.</param>
+    /// <exception cref="DiskException">There is no room.</exception>
+    public async Task<Lease> ReserveAsync(Need need, Action allocate, CancellationToken cancellationToken)
+    {
+        var tried = new HashSet<CachedFile>();
+        for (var plans = 0; ; plans++)
+        {
+            Shortfall? shortfall;
+            lock (_gate)
+            {
+                if ((shortfall = FindShortfall(need)) is null)
+                {
+                    store.Write(allocate);
+                    Interlocked.Add(ref _reservedBytes, need.SizeBytes);
+                    return new Lease(() => Interlocked.Add(ref _reservedBytes, -need.SizeBytes));
+                }
+            }
+            if (plans == MaxPlans || !await EvictAsync(need, tried, cancellationToken))
+                throw new DiskException(shortfall.Message);
+        }
+    }
+
+    /// <summary>Evicts what it can while the cache is over a limit, for example because other programs have filled the disk.</summary>
+    public async Task TrimAsync(CancellationToken cancellationToken)
+    {
+        await EvictAsync(need: null, [], cancellationToken);
+        Warning = FindShortfall(need: null)?.Message;
+    }
+
+    public void Dispose() => _evicting.Dispose();
+
+    private static string Megabytes(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{Math.Max(0, bytes) / 1e6:0.0##} MB");
+
+    /// <summary>Returns whether there may be room now.</summary>
+    private async Task<bool> EvictAsync(Need? need, HashSet<CachedFile> tried, CancellationToken cancellationToken)
+    {
+        var isRepair = need is { IsRepair: true };
+        await _evicting.WaitAsync(cancellationToken);
+        try
+        {
+            if (isRepair && _repairFailedAt is { } failedAt && time.GetElapsedTime(failedAt) < RepairPause)
+                return false;
+            if (FindShortfall(need) is not null)
+                store.DeleteIdlePartials(TimeSpan.Zero);
+            if (FindShortfall(need) is not { } shortfall)
+                return true;
+            var plan = await evictor.PlanAsync(store.All().Except(tried), shortfall.Bytes, surplusOnly: isRepair, cancellationToken);
+            if (need is not null && plan.Sum(it => it.File.SizeBytes) < shortfall.Bytes)
+            {
+                _repairFailedAt = isRepair ? time.GetTimestamp() : _repairFailedAt;
+                return false;
+            }
+            tried.UnionWith(plan.Select(it => it.File));
+            foreach (var candidate in plan)
+                await evictor.TryEvictAsync(candidate, cancellationToken);
+            return true;
+        }
+        finally
+        {
+            _evicting.Release();
+        }
+    }
+
+    private Shortfall? FindShortfall(Need? need) => store.Write(() =>
+    {
+        const string Advice = "What is left is pinned, in use or needed as a copy. Delete files with 'crux files rm' or 'crux muster rm'";
+        var (reservedBytes, (count, usedBytes)) = (Interlocked.Read(ref _reservedBytes), store.Usage());
+        var disk = new DriveInfo(Path.GetFullPath(Disk.MakeDirectory(store.Layout.Files)));
+        var diskRoom = disk.AvailableFreeSpace + (need?.AllocatedBytes ?? 0) - (options.MinFreeBytes ?? Math.Min(DefaultMinFreeBytes, disk.TotalSize / SmallDiskShare));
+        var quotaRoom = options.QuotaBytes is { } quota ? quota - usedBytes - reservedBytes - store.ListIdlePartials().Sum(file => file.Length) : long.MaxValue;
+        var room = Math.Min(diskRoom, quotaRoom);
+        var missing = (need?.SizeBytes ?? 0) - room;
+        if (missing <= 0)
+            return need is not null && count >= PasticheLimits.MaxFiles ? new Shortfall(1, $"Node {store.NodeName} holds {count:N0} files, which is the limit. {Advice}.") : null;
+        var amounts = need is null ? $"it is {Megabytes(missing)} over the limit" : $"the file needs {Megabytes(need.SizeBytes)}, and there is room for {Megabytes(room)}";
+        return new Shortfall(missing, diskRoom < quotaRoom
+            ? $"The disk of node {store.NodeName} is full: {amounts}. {Advice}, or free some space in {store.Layout.Root}."
+            : $"The cache of node {store.NodeName} has reached its quota of {options.Quota}: {amounts}. {Advice}, or raise --files-quota.");
+    });
+
+    /// <param name="IsRepair">A repair evicts only surplus copies, so that it never causes another repair.</param>
+    /// <param name="AllocatedBytes">What an interrupted download has taken of the disk already.</param>
+    public sealed record Need(long SizeBytes, bool IsRepair = false, long AllocatedBytes = 0);
+
+    private sealed record Shortfall(long Bytes, string Message);
+}

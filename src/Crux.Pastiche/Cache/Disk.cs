@@ -1,0 +1,94 @@
+using System.Runtime.InteropServices;
+using Crux.Node.Security;
+using Microsoft.Win32.SafeHandles;
+
+namespace Crux.Pastiche.Cache;
+
+/// <summary>The file operations that large files need.</summary>
+internal static partial class Disk
+{
+    private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+    private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
+    private const int WritebackBytes = 8 << 20;
+    private const uint StartWriting = 2;
+
+    /// <summary>Makes a directory and its parents durably, and returns its path.</summary>
+    public static string MakeDirectory(string path)
+    {
+        if (Directory.Exists(path))
+            return path;
+        var parent = MakeDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        Directory.CreateDirectory(path, DirectoryMode);
+        Posix.FlushDirectory(parent);
+        return path;
+    }
+
+    public static FileInfo[] List(string directory) => Directory.Exists(directory) ? new DirectoryInfo(directory).GetFiles() : [];
+
+    /// <summary>Creates a file with its space allocated, so that a full disk fails before the transfer.</summary>
+    public static SafeFileHandle Create(string path, long sizeBytes)
+    {
+        MakeDirectory(Path.GetDirectoryName(path)!);
+        return File.OpenHandle(path, FileMode.Create, FileAccess.ReadWrite, Shared, preallocationSize: sizeBytes);
+    }
+
+    /// <summary>Null if the file is missing or forbidden.</summary>
+    public static SafeFileHandle? TryOpen(string path, FileAccess access = FileAccess.Read)
+    {
+        try
+        {
+            return File.OpenHandle(path, FileMode.Open, access, Shared);
+        }
+        catch (Exception problem) when (problem is FileNotFoundException or DirectoryNotFoundException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Fills the buffer; false if the file ends early or can't be read, which both mean that it is damaged.</summary>
+    public static bool TryRead(SafeFileHandle file, Span<byte> buffer, long offset)
+    {
+        try
+        {
+            while (!buffer.IsEmpty && RandomAccess.Read(file, buffer, offset) is > 0 and var read)
+            {
+                buffer = buffer[read..];
+                offset += read;
+            }
+            return buffer.IsEmpty;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Writes, and has the kernel start on the disk every few megabytes. The final flush is then short, and does not hold up the flushes of group info.</summary>
+    public static void Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, long offset)
+    {
+        RandomAccess.Write(file, bytes, offset);
+        if ((offset + bytes.Length) / WritebackBytes > offset / WritebackBytes)
+            _ = SyncFileRange(file, 0, 0, StartWriting);
+    }
+
+    public static void TryDelete(string path)
+    {
+        try
+        {
+            File.Delete(path);
+        }
+        catch (Exception problem) when (PasticheFault.IsOfDisk(problem))
+        {
+            // Its directory is missing, or the disk is read-only.
+        }
+    }
+
+    /// <summary>Runs long disk work on its own thread, because the pool's few threads also serve the flock.</summary>
+    public static Task RunAsync(Action work) => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    /// <inheritdoc cref="RunAsync(Action)"/>
+    public static Task<T> RunAsync<T>(Func<T> work) => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    [LibraryImport("libc", EntryPoint = "sync_file_range")]
+    private static partial int SyncFileRange(SafeFileHandle file, long offset, long count, uint flags);
+}

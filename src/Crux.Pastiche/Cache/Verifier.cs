@@ -1,0 +1,76 @@
+using System.Buffers;
+using System.Security.Cryptography;
+
+namespace Crux.Pastiche.Cache;
+
+/// <summary>Checks whole copies against their checksums. It deletes a damaged copy, and rebuilds a missing piece table.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class Verifier(FileStore store, CancellationToken stopping)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<CachedFile, Task<PieceTable?>> _running = [];
+
+    /// <summary>Whether an intact copy is here.</summary>
+    public async Task<bool> VerifyAsync(Checksum sum, CancellationToken cancellationToken) =>
+        store.Find(sum) is { } file && await VerifyAsync(file).WaitAsync(cancellationToken) is not null;
+
+    /// <summary>The table of an intact copy; null if it is damaged. Concurrent calls share one reading.</summary>
+    public Task<PieceTable?> VerifyAsync(CachedFile file)
+    {
+        lock (_gate)
+            return _running.TryGetValue(file, out var running) ? running : _running[file] = Task.Run(() => ShareAsync(file), CancellationToken.None);
+    }
+
+    /// <summary>The same for one caller, at a limited rate.</summary>
+    public async Task<PieceTable?> ReadAsync(CachedFile file, RateLimit? rate)
+    {
+        using var content = Disk.TryOpen(store.Layout.FileOf(file.Sum));
+        using var whole = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        using var buffer = MemoryPool<byte>.Shared.Rent(PasticheLimits.PieceBytes);
+        var (table, hashes) = (store.ReadTable(file), new ArrayBufferWriter<byte>());
+        var isReadable = content is not null && RandomAccess.GetLength(content) == file.SizeBytes;
+        for (var offset = 0L; isReadable && offset < file.SizeBytes; offset += PasticheLimits.PieceBytes)
+        {
+            var piece = buffer.Memory[..(int)Math.Min(PasticheLimits.PieceBytes, file.SizeBytes - offset)];
+            if (rate is not null)
+                await rate.WaitAsync(piece.Length, stopping);
+            await Task.Yield();
+            stopping.ThrowIfCancellationRequested();
+            isReadable = Disk.TryRead(content!, piece.Span, offset);
+            whole.AppendData(piece.Span);
+            if (table is null)
+                hashes.Write(SHA256.HashData(piece.Span));
+            file.VerifiedBytes = offset + piece.Length;
+        }
+        if (isReadable && Checksum.FromHash(whole.GetHashAndReset()) == file.Sum)
+            return table ?? Save(file, PieceTable.Create(file.SizeBytes, hashes.WrittenSpan));
+        store.DropDamaged(file);
+        return null;
+    }
+
+    private async Task<PieceTable?> ShareAsync(CachedFile file)
+    {
+        try
+        {
+            return await ReadAsync(file, rate: null);
+        }
+        finally
+        {
+            lock (_gate)
+                _running.Remove(file);
+        }
+    }
+
+    private PieceTable Save(CachedFile file, PieceTable table)
+    {
+        try
+        {
+            store.SaveTable(file.Sum, table);
+        }
+        catch (Exception problem) when (PasticheFault.IsOfDisk(problem))
+        {
+            // On a full disk the table is made again whenever it is needed.
+        }
+        return table;
+    }
+}

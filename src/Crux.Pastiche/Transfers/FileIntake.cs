@@ -1,0 +1,22 @@
+using Crux.Pastiche.Cache;
+using Crux.Pastiche.Holders;
+
+namespace Crux.Pastiche.Transfers;
+
+/// <summary>The two steps by which a file enters the flock: into this node's cache, and from there to further nodes.</summary>
+internal sealed class FileIntake(FileStore store, CacheSpace space, Fetcher fetcher, HolderLookup lookup, FileNetwork network)
+{
+    public IncomingFile NewFile() => new(store, space);
+
+    /// <summary>Returns when enough nodes have a file that this node holds.</summary>
+    /// <param name="started">Gets the replication, whose holders show the progress.</param>
+    /// <exception cref="IOException">Too few nodes could store it.</exception>
+    public async Task ReplicateAsync(Checksum sum, FileMarks marks, Action<Replication>? started, CancellationToken cancellationToken)
+    {
+        await store.MarkAsync(sum, marks);
+        var replication = new Replication(sum, store.Find(sum)?.SizeBytes ?? 0, [network.Self], fetcher, network) { Marks = marks };
+        started?.Invoke(replication);
+        var known = await lookup.AskLeaderAsync([sum], cancellationToken);
+        await replication.RunAsync([.. known?.Files.SelectMany(file => file.Holders) ?? []], cancellationToken);
+    }
+}

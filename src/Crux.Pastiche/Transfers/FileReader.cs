@@ -1,0 +1,75 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
+using Crux.Pastiche.Cache;
+using Microsoft.Win32.SafeHandles;
+
+namespace Crux.Pastiche.Transfers;
+
+/// <summary>Reads ranges of files for callers outside the flock. Each piece is verified before it is handed out.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class FileReader(FileStore store, Verifier verifier, Fetcher fetcher)
+{
+    /// <summary>Copies tried in one read. A damaged copy is fetched again, and the read continues where it was.</summary>
+    private const int MaxCopies = 3;
+
+    /// <summary>This node's copy, fetched if there is none. An existing copy is not verified.</summary>
+    /// <exception cref="IOException">No reachable node has the file, or there is no room.</exception>
+    public async Task<CachedFile> FindAsync(Checksum sum, CancellationToken cancellationToken)
+    {
+        if (store.Find(sum) is { } file && store.ReadTable(file) is not null)
+            return file;
+        await fetcher.FetchAsync(sum, cancellationToken);
+        return store.Find(sum) ?? throw Damaged(sum);
+    }
+
+    /// <summary>The range, in blocks of at most one piece. Each block is valid until the next is asked for.</summary>
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(Checksum sum, long offset, long length, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var use = store.Use(sum);
+        for (var (copies, end) = (0, offset + length); offset < end; copies++)
+        {
+            var file = copies < MaxCopies ? await FindAsync(sum, cancellationToken) : throw Damaged(sum);
+            var table = store.ReadTable(file) ?? await verifier.VerifyAsync(file);
+            using var content = Disk.TryOpen(store.Layout.FileOf(sum));
+            if (table?.SizeBytes >= end && content is not null)
+            {
+                await foreach (var block in ReadIntactAsync(content, table, offset, end))
+                {
+                    offset += block.Length;
+                    yield return block;
+                }
+            }
+            if (offset < end)
+                await verifier.VerifyAsync(sum, cancellationToken);
+        }
+    }
+
+    /// <summary>Ends early at a damaged piece. It verifies the next piece while the caller sends this one.</summary>
+    private static async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadIntactAsync(SafeFileHandle content, PieceTable table, long offset, long end)
+    {
+        using IMemoryOwner<byte> even = MemoryPool<byte>.Shared.Rent(PasticheLimits.PieceBytes), odd = MemoryPool<byte>.Shared.Rent(PasticheLimits.PieceBytes);
+        Memory<byte> BufferOf(int piece) => (piece % 2 == 0 ? even : odd).Memory[..table.LengthOf(piece)];
+        async Task<bool> LoadAsync(int piece)
+        {
+            await Task.Yield();
+            return PieceTable.OffsetOf(piece) < end && Disk.TryRead(content, BufferOf(piece).Span, PieceTable.OffsetOf(piece)) && table.Matches(piece, BufferOf(piece).Span);
+        }
+        var first = (int)(offset / PasticheLimits.PieceBytes);
+        var loading = LoadAsync(first);
+        try
+        {
+            for (var piece = first; await loading; piece++)
+            {
+                loading = LoadAsync(piece + 1);
+                var start = PieceTable.OffsetOf(piece);
+                yield return BufferOf(piece)[(int)Math.Max(0, offset - start)..(int)Math.Min(table.LengthOf(piece), end - start)];
+            }
+        }
+        finally
+        {
+            await loading;
+        }
+    }
+
+    private DiskException Damaged(Checksum sum) => new($"Node {store.NodeName} can't keep an intact copy of {sum}. Check its disk.");
+}
