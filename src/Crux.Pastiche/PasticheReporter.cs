@@ -39,4 +39,13 @@ internal sealed partial class PasticheReporter(ILogger logger)
 
     [LoggerMessage(EventId = 6211, Level = LogLevel.Warning, Message = "Maintenance of the cache failed, and will be repeated: {Reason}")]
     public partial void MaintenanceFailed(string reason);
+
+    [LoggerMessage(EventId = 6220, Level = LogLevel.Information, Message = "The S3 endpoint is at {Url}.")]
+    public partial void S3Listening(string url);
+
+    [LoggerMessage(EventId = 6221, Level = LogLevel.Error, Message = "An S3 request failed.")]
+    public partial void S3Failed(Exception problem);
+
+    [LoggerMessage(EventId = 6222, Level = LogLevel.Warning, Message = "The S3 certificate {Path} can't be used, so the previous one stays: {Reason}")]
+    public partial void CertificateKept(string path, string reason);
 }

@@ -42,6 +42,18 @@ public sealed class PasticheSystem : INodeSystem, IPastiche, IDisposable
         return Parts.Store.Layout.FileOf(sum);
     }
 
+    /// <summary>Stores the rest of a seekable stream on three nodes, and returns its checksum.</summary>
+    /// <exception cref="IOException">Too few nodes could store it.</exception>
+    public async Task<Checksum> PutAsync(Stream content, CancellationToken cancellationToken)
+    {
+        using var incoming = Parts.Intake.NewFile();
+        await incoming.OpenAsync(content.Length - content.Position, cancellationToken);
+        await incoming.ReceiveAsync(buffer => content.ReadAsync(buffer, cancellationToken), [], cancellationToken);
+        await incoming.CommitAsync();
+        await Parts.Intake.ReplicateAsync(incoming.Sum, FileMarks.None, started: null, cancellationToken);
+        return incoming.Sum;
+    }
+
     /// <summary>The size and holders of the named files, or of all files if none is named. A file that nobody holds is left out.</summary>
     public Task<FileListing> ListAsync(IReadOnlyCollection<Checksum> only, CancellationToken cancellationToken) => Parts.Lookup.ListAsync(only, cancellationToken);
 

@@ -45,7 +45,7 @@ internal sealed class NodeConfiguration
             // The usual one does not see a file whose name begins with a dot; this one fails in a working directory that the user may not enter.
             using var folder = named is null ? null : new PhysicalFileProvider(Path.GetDirectoryName(own)!, ExclusionFilters.None);
             var root = new ConfigurationBuilder()
-                .AddJsonFile(Path.Combine(AppContext.BaseDirectory, FileName), optional: true)
+                .AddJsonFile(Path.Combine(RunningBuild.ImageDirectory, FileName), optional: true)
                 .AddJsonFile(SystemPath, optional: true)
                 .AddJsonFile(folder, folder is null ? own : Path.GetFileName(own), optional: true, reloadOnChange: false)
                 .AddEnvironmentVariables()

@@ -21,7 +21,8 @@ public sealed class ArtifactTree : IDisposable
     /// <summary>Reads what is at <paramref name="path"/>. Archives are recognised by their content or their name.</summary>
     /// <exception cref="InvalidDataException">It is over a limit, or has an entry that is not allowed.</exception>
     /// <exception cref="IOException">It can't be read.</exception>
-    public static ArtifactTree Open(string path, ArchiveLimits limits, CancellationToken cancellationToken)
+    /// <param name="scratch">A private directory in which to unpack an archive; by default the system's temporary one.</param>
+    public static ArtifactTree Open(string path, ArchiveLimits limits, CancellationToken cancellationToken, string? scratch = null)
     {
         var tree = new ArtifactTree(limits);
         try
@@ -29,7 +30,7 @@ public sealed class ArtifactTree : IDisposable
             if (Directory.Exists(path))
                 tree.AddContents(new DirectoryInfo(path), "", cancellationToken);
             else
-                tree.AddFileOrArchive(path, limits, cancellationToken);
+                tree.AddFileOrArchive(path, limits, scratch, cancellationToken);
             tree._layout.CheckLinks();
             return tree;
         }
@@ -83,7 +84,7 @@ public sealed class ArtifactTree : IDisposable
             throw new InvalidDataException($"{path} is a device, a pipe or a socket. An artifact holds only plain files, directories and links.");
     }
 
-    private void AddFileOrArchive(string path, ArchiveLimits limits, CancellationToken cancellationToken)
+    private void AddFileOrArchive(string path, ArchiveLimits limits, string? scratch, CancellationToken cancellationToken)
     {
         DemandRegularFile(path);
         if (!IsArchive(path))
@@ -91,7 +92,7 @@ public sealed class ArtifactTree : IDisposable
             AddFile(Path.GetFileName(path), (FileInfo?)new FileInfo(path).ResolveLinkTarget(returnFinalTarget: true) ?? new FileInfo(path));
             return;
         }
-        _temporary = Directory.CreateTempSubdirectory("crux-publish-");
+        _temporary = scratch is null ? Directory.CreateTempSubdirectory("crux-publish-") : Directory.CreateDirectory(Path.Join(scratch, Path.GetRandomFileName()));
         // Unpacking opens its directory to everybody, so it gets one inside the private one.
         var root = _temporary.CreateSubdirectory("tree");
         using var tar = Decompressed(path);

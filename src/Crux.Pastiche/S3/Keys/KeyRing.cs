@@ -1,0 +1,73 @@
+using System.Security.Cryptography;
+using System.Text;
+using Crux.Machines.Flock.Authority;
+using Crux.Node.Security;
+using Crux.Node.Systems;
+using Crux.Pastiche.Cache;
+using Crux.Store;
+
+namespace Crux.Pastiche.S3.Keys;
+
+/// <summary>An endpoint's own key pair, and the S3 keys that it opens with it. Each request reads its key from group info, so a removal takes effect at once.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class KeyRing : IDisposable
+{
+    public const string Prefix = "crux/s3/v1/keys/";
+
+    /// <summary>Look-ups at once; others wait. Callers are not authenticated yet, and the node's other systems need group info too.</summary>
+    private const int MaxLookups = 4;
+
+    private readonly Lock _gate = new();
+    private readonly NodeContext _node;
+    private readonly ECDiffieHellman _own = ECDiffieHellman.Create(ECCurve.NamedCurves.nistP256);
+    private readonly SemaphoreSlim _lookups = new(MaxLookups);
+    private readonly Dictionary<string, (ReadOnlyMemory<byte> Raw, Id128 Signer, Credential Credential)> _opened = [];
+
+    public KeyRing(NodeContext node, string folder)
+    {
+        _node = node;
+        var path = Path.Join(Disk.MakeDirectory(folder), "endpoint.key");
+        if (DurableFile.IsThere(path))
+            _own.ImportFromPem(File.ReadAllText(path));
+        else
+            DurableFile.Create(path, Encoding.ASCII.GetBytes(_own.ExportPkcs8PrivateKeyPem()));
+        PublicKey = _own.ExportSubjectPublicKeyInfo();
+    }
+
+    public byte[] PublicKey { get; }
+
+    /// <exception cref="S3Exception">This endpoint does not accept the key.</exception>
+    public async Task<Credential> FindAsync(string accessKey, CancellationToken cancellationToken)
+    {
+        await _lookups.WaitAsync(cancellationToken);
+        try
+        {
+            var stored = KeyFormat.IsAccessKey(accessKey) ? await _node.Get<IGroupInfo>().GetAsync(Prefix + accessKey, cancellationToken) : null;
+            lock (_gate)
+                return Open(accessKey, stored?.Value ?? default);
+        }
+        finally
+        {
+            _lookups.Release();
+        }
+    }
+
+    public void Dispose() => _own.Dispose();
+
+    private static S3Exception Unknown(string message) => new(403, "InvalidAccessKeyId", message);
+
+    private Credential Open(string accessKey, ReadOnlyMemory<byte> raw)
+    {
+        if (_opened.TryGetValue(accessKey, out var known) && known.Raw.Span.SequenceEqual(raw.Span) && _node.Operators.RoleOf(known.Signer) >= OperatorRole.Operate)
+            return known.Credential;
+        if (!KeyFormat.TryRead(raw, out var document, out var record) || record.AccessKey != accessKey)
+            throw Unknown("There is no such access key. Make one with 'crux s3 key new NAME'.");
+        if (document.FindProblem(KeyFormat.Kind, _node.Facts.FlockId, _node.Operators.RoleOf) is { } problem)
+            throw Unknown($"The access key is not valid: {problem}.");
+        var secret = record.ForEndpoints.Values.Select(encrypted => KeyFormat.Decrypt(encrypted, accessKey, _own)).FirstOrDefault(it => it is not null)
+            ?? throw Unknown($"The access key was made for other endpoints. Run 'crux s3 key share {record.Name} --on {_node.Facts.Name}'.");
+        if (_opened.Count > S3Limits.MaxAccessKeys)
+            _opened.Clear();
+        return (_opened[accessKey] = (raw, document.Signer, new Credential(record, secret))).Credential;
+    }
+}
