@@ -89,11 +89,14 @@ public sealed class CruxNodeOptions
     /// <summary>The folder of a launcher that runs as its own service. Default: none, and the node starts a launcher in its state directory when it needs one.</summary>
     public string? Launcher { get; set; }
 
+    /// <summary>An etcd cluster that holds group info in place of the keepers. Default: none.</summary>
+    public Systems.EtcdOptions? Etcd { get; set; }
+
     /// <summary>The cache of files.</summary>
-    public FileCacheOptions Files { get; } = new();
+    public FileCacheOptions Files { get; init => field = value ?? new(); } = new();
 
     /// <summary>The S3 endpoint.</summary>
-    public S3Options S3 { get; } = new();
+    public S3Options S3 { get; init => field = value ?? new(); } = new();
 
     /// <summary>No operator's matter: tests change it.</summary>
     internal StewardOptions Steward { get; set; } = new();
@@ -135,7 +138,7 @@ public sealed class CruxNodeOptions
             problems.Add("There is no socket path: set Crux:Socket or give --socket PATH.");
         else if (Encoding.UTF8.GetByteCount(Path.GetFullPath(Socket)) is var length and > MaxSocketPathBytes)
             problems.Add($"The socket path {Socket} is {length} bytes long, and Linux takes {MaxSocketPathBytes}: choose a shorter one with --socket.");
-        return [.. problems, .. Files.Problems(), .. S3.Problems()];
+        return [.. problems, .. Etcd?.Problems() ?? [], .. Files.Problems(), .. S3.Problems()];
     }
 
     private static void NeedName(List<string> problems, string value, string what, string key, string flag)

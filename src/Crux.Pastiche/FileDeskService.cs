@@ -49,7 +49,7 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
         try
         {
             await WithProgressAsync(ObtainAsync(), responseStream, () => new PutReply { DoneBytes = incoming.SizeBytes, SizeBytes = download.SizeBytes }, cancellation);
-            await ReplicateAsync(sum, FileMarks.Standalone, responseStream, cancellation);
+            await (request.IsTemporary ? node.Intake.TryReleaseAsync(sum) : ReplicateAsync(sum, FileMarks.Standalone, responseStream, cancellation));
         }
         catch (IOException problem) when (!cancellation.IsCancellationRequested)
         {

@@ -4,6 +4,7 @@ using Crux.Pastiche.Holders;
 using Crux.Pastiche.Swarm;
 using Crux.Pastiche.Tasks;
 using Crux.Pastiche.Transfers;
+using Crux.Store;
 
 namespace Crux.Pastiche;
 
@@ -30,7 +31,7 @@ internal sealed class PasticheParts : IDisposable
         Fetcher = new Fetcher(new SwarmContext(Store, Space, _client, Tracker, Lookup, Network, BadSenders, Reporter), Verifier, Offered, stopping);
         Server = new PieceServer(Store, Verifier, Fetcher, Network, new RateLimit(settings.BytesPerSecond, time));
         Reader = new FileReader(Store, Verifier, Fetcher);
-        Intake = new FileIntake(Store, Space, Fetcher, Lookup, Network);
+        Intake = new FileIntake(Store, Space, Fetcher, Lookup, Network, context.Systems.OfType<IGroupInfo>().FirstOrDefault());
         Relay = new TaskRelay(new LocalTasks(Store, Verifier, Fetcher, evictor, options.CollectionGrace, time), Network, options.FanOut);
     }
 

@@ -19,10 +19,6 @@ internal static class Download
         {
             return await StallGuard.RunAsync(run, (moved, token) => ReceiveAsync(node, sum, path, progress, moved, token), cancellationToken);
         }
-        catch (RpcException problem) when (problem.StatusCode == StatusCode.NotFound)
-        {
-            throw new Failure(ExitCode.No, problem.Status.Detail);
-        }
         catch (Exception problem) when (problem is InvalidDataException or RpcException { StatusCode: StatusCode.DataLoss })
         {
             throw new Failure(ExitCode.Refused, $"The node sent bytes that do not match {sum}, so {path} was not written. Try again, or ask another node.");
@@ -44,7 +40,7 @@ internal static class Download
                 await VerifiedFile.WriteAsync(path, sum, sizeBytes, ContentOf(call.ResponseStream.ReadAllAsync(cancellationToken), sizeBytes, progress, moved), cancellationToken);
                 return sizeBytes;
             }
-            progress.Show("The node is fetching the file");
+            progress.Show("Fetching to the node", call.ResponseStream.Current.FetchedBytes, call.ResponseStream.Current.ExpectedBytes);
         }
         throw new InvalidDataException();
     }

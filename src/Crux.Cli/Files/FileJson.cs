@@ -3,8 +3,8 @@ using Crux.Pastiche;
 namespace Crux.Cli.Files;
 
 /// <summary>A file and the names of its holders; the answer of <c>crux files where</c>.</summary>
-internal sealed record FileJson(string Checksum, long SizeBytes, int Copies, IReadOnlyList<string> Holders)
+internal sealed record FileJson(string Checksum, long SizeBytes, int Copies, IReadOnlyList<string> Holders, bool Pinned)
 {
     public static FileJson Of(FileLocation file) =>
-        new(file.Checksum, file.SizeBytes, file.Holders.Count + file.MoreHolders, [.. FilesCommand.Sorted(file).Select(holder => holder.Name)]);
+        new(file.Checksum, file.SizeBytes, file.Holders.Count + file.MoreHolders, [.. FilesCommand.Sorted(file).Select(holder => holder.Name)], ((FileMarks)file.Marks).HasFlag(FileMarks.Pinned));
 }

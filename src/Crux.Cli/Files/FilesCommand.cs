@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Crux.Cli.Text;
 using Crux.Pastiche;
 
@@ -13,7 +14,17 @@ internal static class FilesCommand
         CreateGet(terminal, options),
         CreateList(terminal, options),
         CreateWhere(terminal, options),
+        FetchCommand.Create(terminal, options),
+        FileTaskCommand.Preload.Create(terminal, options),
+        FileTaskCommand.Pin.Create(terminal, options),
+        FileTaskCommand.Unpin.Create(terminal, options),
+        FileTaskCommand.Verify.Create(terminal, options),
+        FileTaskCommand.Remove.Create(terminal, options),
     };
+
+    public static Argument<Checksum?> SumArgument() => new("SUM") { Description = "The file's checksum, sha256:...", CustomParser = ParseSum };
+
+    public static Option<Checksum?> SumOption(string description) => new("--sha256") { Description = description, HelpName = "SUM", CustomParser = ParseSum };
 
     /// <summary>The names of a file's holders, for a table.</summary>
     public static Cell HeldBy(FileLocation? file) => file is null
@@ -46,11 +57,11 @@ internal static class FilesCommand
             Arguments = { path },
             Examples = [("crux files put model.bin", "prints sha256:..."), ("sum=$(crux files put model.bin)", "in a script")],
         };
-        return Asking(command, terminal, options, async (run, node, token) =>
+        return command.Asking(terminal, options, async (run, node, token) =>
         {
             using var progress = new ProgressLine(terminal);
             using var upload = await Upload.OfFileAsync(run.Parsed.GetValue(path)!, progress, token);
-            var holders = await upload.SendAsync(run, node, progress, token);
+            var holders = await upload.SendAsync(run, node, FileMarks.Standalone, progress, token);
             run.Answer(() => new PutJson(upload.Checksum.ToString(), upload.SizeBytes, holders), screen => screen.Out.WriteLine(upload.Checksum));
             return ExitCode.Ok;
         });
@@ -65,7 +76,7 @@ internal static class FilesCommand
             Options = { target },
             Examples = [("crux files get $sum --out model.bin", "from whichever node has it")],
         };
-        return Asking(command, terminal, options, async (run, node, token) =>
+        return command.Asking(terminal, options, async (run, node, token) =>
         {
             var (wanted, path) = (run.Parsed.GetValue(sum)!, run.Parsed.GetValue(target)!);
             var sizeBytes = await Download.SaveAsync(run, node, wanted, path, token);
@@ -80,7 +91,7 @@ internal static class FilesCommand
         {
             Examples = [("crux files ls", "by checksum"), ("crux files ls --json | jq '.files[] | select(.copies < 3)'", "files with few copies")],
         };
-        return Asking(command, terminal, options, async (run, node, token) =>
+        return command.Asking(terminal, options, async (run, node, token) =>
         {
             var listing = await new FileDesk.FileDeskClient(node.Invoker).ListAsync(new ListFilesRequest(), node.Within(token));
             run.Answer(() => new FileListJson([.. listing.Files.Select(FileJson.Of)]), screen => WriteFiles(listing, screen));
@@ -93,7 +104,7 @@ internal static class FilesCommand
     {
         var sum = SumArgument();
         var command = new TaughtCommand("where", "Lists the nodes that hold a file.") { Arguments = { sum }, Examples = [("crux files where $sum", "ends with 1 if no node has it")] };
-        return Asking(command, terminal, options, async (run, node, token) =>
+        return command.Asking(terminal, options, async (run, node, token) =>
         {
             var wanted = run.Parsed.GetValue(sum)!;
             var listing = await new FileDesk.FileDeskClient(node.Invoker).ListAsync(new ListFilesRequest { Checksums = { wanted.ToString() } }, node.Within(token));
@@ -104,25 +115,11 @@ internal static class FilesCommand
         });
     }
 
-    private static Argument<Checksum?> SumArgument() => new("SUM")
+    private static Checksum? ParseSum(ArgumentResult result)
     {
-        Description = "The file's checksum, sha256:...",
-        CustomParser = result =>
-        {
-            if (!Checksum.TryParse(result.Tokens.Single().Value, out var sum, out var problem))
-                result.AddError(problem);
-            return sum;
-        },
-    };
-
-    private static TaughtCommand Asking(TaughtCommand command, Terminal terminal, GlobalOptions options, Func<CommandRun, NodeConnection, CancellationToken, Task<int>> ask)
-    {
-        command.SetAction((parsed, token) =>
-        {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync((node, stop) => ask(run, node, stop), token);
-        });
-        return command;
+        if (!Checksum.TryParse(result.Tokens.Single().Value, out var sum, out var problem))
+            result.AddError(problem);
+        return sum;
     }
 
     private static void WriteFiles(FileListing listing, Terminal terminal)
@@ -132,9 +129,9 @@ internal static class FilesCommand
             terminal.Out.WriteLine("The flock holds no file. Add one with 'crux files put FILE' or 'crux publish'.");
             return;
         }
-        var table = new TextTable("CHECKSUM", "SIZE", "HELD BY");
+        var table = new TextTable("CHECKSUM", "SIZE", "HELD BY", "");
         foreach (var file in listing.Files)
-            table.Add(file.Checksum, Words.Bytes((ulong)file.SizeBytes), HeldBy(file));
+            table.Add(file.Checksum, Words.Bytes((ulong)file.SizeBytes), HeldBy(file), FileJson.Of(file).Pinned ? "pinned" : "");
         // A checksum that is cut or wrapped can't be copied.
         table.Write(terminal with { Width = null });
     }

@@ -17,6 +17,10 @@ internal static class MusterCommand
         var command = new TaughtCommand("muster", "Lists the published programs, and where each is held and running.")
         {
             Options = { horde, api, instance },
+            Subcommands =
+            {
+                MusterChangeCommands.CreateRemove(terminal, options), MusterChangeCommands.CreateKeep(terminal, options, api), MusterChangeCommands.CreateApprove(terminal, options),
+            },
             Examples = [("crux muster", "by api, newest version first"), ("crux muster --api galumph2", "every version of one api")],
         };
         command.SetAction((parsed, token) =>
@@ -41,7 +45,8 @@ internal static class MusterCommand
         var rows = found.ConvertAll(it => Describe(it.Record, it.Entry.Publisher, files[it.Record.Checksum].FirstOrDefault(), running[it.Record.Instance]));
         run.Answer(() => new MusterJson(rows), terminal => Write(rows, files, isFiltered, terminal));
         foreach (var (record, _, entry) in found.Where(it => it.Entry.Problem.Length > 0))
-            run.Warn($"{record.Instance} can't be used in a new list: {entry.Problem}. Run 'crux publish' again with the same files.");
+            run.Warn($"{record.Instance} can't be used in a new list: {entry.Problem}. "
+                + (MusterRules.NeedsApproval(record) ? $"Run 'crux muster approve {record.Instance}'." : "Run 'crux publish' again with the same files."));
         FilesCommand.WarnAbout(run, listing);
         if (found.Count > 0)
             run.Warn(Words.About(services.Steward, services.Note));

@@ -1,4 +1,3 @@
-using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
 using Crux.Placement.Muster;
 using Grpc.Core;
@@ -18,7 +17,7 @@ internal static class MusterLookup
     /// <exception cref="Failure">The record is not signed by a present operator.</exception>
     public static async Task<MusterRecord?> FindAsync(NodeConnection node, string keyPath, string apiOrInstance, CancellationToken cancellationToken)
     {
-        var scrutiny = await node.GetScrutinyAsync(keyPath, cancellationToken);
+        await node.GetScrutinyAsync(keyPath, cancellationToken);
         var found = InstanceName.TryParse(apiOrInstance, out var instance, out _)
             ? await ListAsync(node, new ListMusterRequest { Instance = instance.ToString() }, cancellationToken)
             : [];
@@ -27,11 +26,21 @@ internal static class MusterLookup
             found = await ListAsync(node, new ListMusterRequest { Api = apiOrInstance }, cancellationToken);
         if (found.Count == 0)
             return null;
-        var (record, document, _) = found.MaxBy(it => InstanceName.Parse(it.Record.Instance));
-        var flock = scrutiny.Claimed.Reply;
-        return document.FindProblem(MusterRules.Kind, $"{flock.Bloc}/{flock.Flock}", signer => ProveRole(scrutiny, keyPath, node.Believed, signer)) is { } problem
-            ? throw new Failure(ExitCode.Refused, $"The muster record of {record.Instance} can't be used: {problem}. Publish the same files again to sign it yourself, or ask another node.")
+        // An upload that waits for approval does not hide the versions before it.
+        var (record, document, _) = found.MaxBy(it => (!MusterRules.NeedsApproval(it.Record), InstanceName.Parse(it.Record.Instance)));
+        await DemandSignatureAsync(node, keyPath, document, record, cancellationToken);
+        return MusterRules.NeedsApproval(record)
+            ? throw new Failure(ExitCode.Refused, $"{record.Instance} was uploaded through S3 and is not approved. Run 'crux muster approve {record.Instance}'.")
             : record;
+    }
+
+    /// <exception cref="Failure">Neither a present operator nor an S3 key of one has signed the record.</exception>
+    public static async Task DemandSignatureAsync(NodeConnection node, string keyPath, SignedDocument document, MusterRecord record, CancellationToken cancellationToken)
+    {
+        var scrutiny = await node.GetScrutinyAsync(keyPath, cancellationToken);
+        var flockId = $"{scrutiny.Claimed.Reply.Bloc}/{scrutiny.Claimed.Reply.Flock}";
+        if (MusterRules.FindSignatureProblem(document, record, flockId, signer => SignerRoles.Prove(scrutiny, keyPath, node.Believed, signer, "published this program")) is { } problem)
+            throw new Failure(ExitCode.Refused, $"The muster record of {record.Instance} can't be used: {problem}. Publish the same files again to sign it yourself, or ask another node.");
     }
 
     /// <summary>The well-formed records that match <paramref name="filter"/>. Their signatures are not checked.</summary>
@@ -52,38 +61,4 @@ internal static class MusterLookup
     /// <summary>The options for a call that reaches group info, possibly after a long upload.</summary>
     public static CallOptions Within(NodeConnection node, CancellationToken cancellationToken) =>
         new(deadline: new[] { node.Deadline, DateTime.UtcNow + ShortestLimit }.Max(), cancellationToken: cancellationToken);
-
-    private static OperatorRole ProveRole(OrderScrutiny scrutiny, string keyPath, IReadOnlyList<string> believed, Id128 signer)
-    {
-        using var key = OperatorOrders.Read(keyPath);
-        var (claimed, ownKey) = (scrutiny.Claimed, OperatorRoster.KeyOf(key.PublicKey));
-        // What this key signed needs no proof from the node.
-        if (signer == ownKey)
-            return OperatorRole.Operate;
-        var known = new KnownFlocks(keyPath);
-        // Every key that has met a flock disputes the empty root.
-        var hasMetRoot = !scrutiny.IsRootDisputed && known.Disputes(claimed.Flock, root: "");
-        if (!hasMetRoot && claimed.Root != ownKey)
-        {
-            new Doubt($"another operator published this program, and only this node says that the flock's root key is {claimed.Root}. "
-                + "Compare that with 'crux operator list' on a node that you trust.", claimed.Root).Raise(believed);
-        }
-        var (shown, seen) = (claimed.RosterOrder?.Sequence ?? 0, known.Find(claimed.Flock, claimed.Root.ToString()));
-        if (signer != claimed.Root && shown < seen.RosterSequence)
-            throw new Failure(ExitCode.Refused, "The node shows an older list of operators than this key has seen. Try again in a moment, or ask another node.");
-        Remember(known, claimed.Flock, seen with { RosterSequence = shown });
-        return signer == claimed.Root ? OperatorRole.Root : claimed.ProveRoster().Find(signer)?.Role ?? OperatorRole.None;
-    }
-
-    private static void Remember(KnownFlocks known, string flock, KnownFlock seen)
-    {
-        try
-        {
-            known.Learn(flock, seen);
-        }
-        catch (Failure)
-        {
-            // The key is on a read-only medium, so the next command asks for --believe again.
-        }
-    }
 }

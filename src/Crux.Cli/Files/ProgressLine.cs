@@ -10,11 +10,15 @@ internal sealed class ProgressLine(Terminal terminal) : IDisposable
     private static readonly TimeSpan LogPeriod = TimeSpan.FromSeconds(2);
 
     private readonly Stopwatch _sinceShown = Stopwatch.StartNew();
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private (string Verb, TransferMeter Meter)? _transfer;
     private int _shownLength;
+
+    private bool IsDue => _sinceShown.Elapsed >= (terminal.IsWatched ? ScreenPeriod : LogPeriod);
 
     public void Show(string text)
     {
-        if (_sinceShown.Elapsed < (terminal.IsWatched ? ScreenPeriod : LogPeriod))
+        if (!IsDue)
             return;
         _sinceShown.Restart();
         text = new Cell(text).Text;
@@ -29,8 +33,14 @@ internal sealed class ProgressLine(Terminal terminal) : IDisposable
         _shownLength = text.Length;
     }
 
-    public void Show(string verb, long doneBytes, long totalBytes) =>
-        Show($"{verb} {Words.Bytes((ulong)doneBytes)} of {Words.Bytes((ulong)totalBytes)} ({100 * doneBytes / Math.Max(1, totalBytes)}%)");
+    /// <param name="totalBytes">0 if it is unknown.</param>
+    public void Show(string verb, long doneBytes, long totalBytes, string suffix = "")
+    {
+        if (_transfer?.Verb != verb)
+            _transfer = (verb, new TransferMeter(doneBytes, _clock.Elapsed));
+        if (IsDue)
+            Show($"{verb} {_transfer.Value.Meter.Describe(doneBytes, totalBytes, _clock.Elapsed)}{suffix}");
+    }
 
     /// <summary>Erases the line on a screen.</summary>
     public void Dispose()

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Crux.Cli.Text;
+using Crux.Pastiche;
 
 namespace Crux.Cli.Files;
 
@@ -8,7 +10,8 @@ internal static class PublishCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var path = UnsetVariable.Refuse(new Argument<string>("PATH") { Description = "An executable, a script, a directory, or a tar(.gz) archive" });
+        var path = UnsetVariable.Refuse(new Argument<string>("PATH") { Description = "An executable, a script, a directory, a tar(.gz) archive, or the URL of a file" });
+        var url = new UrlOptions();
         var instance = InstanceOption("--as", "Its instance name: api, underscore, version");
         instance.Required = true;
         var exec = UnsetVariable.Refuse(new Option<string?>("--exec") { Description = "The program inside PATH, if there are several", HelpName = "RELATIVE-PATH" });
@@ -16,7 +19,7 @@ internal static class PublishCommand
         var command = new TaughtCommand("publish", "Stores a program on three nodes under an instance name.")
         {
             Arguments = { path },
-            Options = { instance, exec, function },
+            Options = { instance, exec, function, url.Sum, url.Endpoint, url.Ca },
             Examples =
             [
                 ("crux publish ./out --as galumph2_3", "the output of 'dotnet publish'"),
@@ -25,33 +28,54 @@ internal static class PublishCommand
             ],
         };
         OperatorOrders.NeedKey(command, options);
-        command.SetAction((parsed, token) =>
+        return command.Asking(terminal, options, async (run, node, token) =>
         {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync(async (node, stop) => Answer(run, await Publisher.RunAsync(
-                run, node, parsed.GetValue(options.OperatorKey)!, parsed.GetValue(path)!, parsed.GetValue(instance)!, parsed.GetValue(exec), parsed.GetValue(function), stop)), token);
+            var (parsed, source) = (run.Parsed, run.Parsed.GetValue(path)!);
+            Task<Publication> PublishAsync(string local) =>
+                Publisher.RunAsync(run, node, parsed.GetValue(options.OperatorKey)!, local, parsed.GetValue(instance)!, parsed.GetValue(exec), parsed.GetValue(function), token);
+            if (!UrlOptions.IsUrl(source) && parsed.GetValue(url.Sum) is not null)
+                throw new Failure(ExitCode.Usage, "--sha256 is only for a URL.");
+            return Answer(run, await (UrlOptions.IsUrl(source) ? PublishUrlAsync(run, node, await url.ReadAsync(run, source, token), PublishAsync, token) : PublishAsync(source)));
         });
-        return command;
     }
 
     /// <summary>An option whose value is an instance name.</summary>
-    public static Option<InstanceName?> InstanceOption(string name, string description) => new(name)
+    public static Option<InstanceName?> InstanceOption(string name, string description) => new(name) { Description = description, HelpName = "INSTANCE", CustomParser = ParseInstance };
+
+    public static InstanceName? ParseInstance(ArgumentResult result)
     {
-        Description = description,
-        HelpName = "INSTANCE",
-        CustomParser = result =>
+        if (!InstanceName.TryParse(result.Tokens.Single().Value, out var instance, out var problem))
+            result.AddError(problem);
+        return instance;
+    }
+
+    // The content comes to this machine, because the operator signs only what crux has packed itself.
+    private static async Task<Publication> PublishUrlAsync(
+        CommandRun run, NodeConnection node, FetchRequest request, Func<string, Task<Publication>> publish, CancellationToken cancellationToken)
+    {
+        // Now, while the connection's deadline has not passed.
+        await node.GetAuthorityAsync(cancellationToken);
+        request.IsTemporary = true;
+        await FetchCommand.FetchAsync(run, node, request, cancellationToken);
+        var folder = Directory.CreateTempSubdirectory("crux-publish-");
+        try
         {
-            if (!InstanceName.TryParse(result.Tokens.Single().Value, out var instance, out var problem))
-                result.AddError(problem);
-            return instance;
-        },
-    };
+            var name = Uri.TryCreate(request.Url, UriKind.Absolute, out var url) ? Path.GetFileName(url.LocalPath) : "";
+            var path = Path.Join(folder.FullName, name.Length > 0 && !name.Any(char.IsControl) ? name : "program");
+            await Download.SaveAsync(run, node, Checksum.Parse(request.Checksum), path, cancellationToken);
+            return await publish(path);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
 
     private static int Answer(CommandRun run, Publication done)
     {
         var record = done.Record;
         run.Answer(
-            () => new PublishJson(record.Horde, record.Api, record.Instance, record.Checksum, record.SizeBytes, record.Exec, record.Function, record.SelfRegistering, done.Created, done.Holders),
+            () => new PublishJson(record.Horde, record.Api, record.Instance, record.Checksum, record.SizeBytes, record.Exec, record.Function, record.SelfRegistering, done.Created, done.Holders, done.Removed),
             terminal =>
             {
                 terminal.Out.WriteLine(done.Created ? $"Published {record.Instance}." : $"{record.Instance} is already published with these bytes.");
@@ -59,6 +83,7 @@ internal static class PublishCommand
                 terminal.Out.WriteLine($"  checksum  {record.Checksum}");
                 terminal.Out.WriteLine($"  size      {Words.Bytes((ulong)record.SizeBytes)}");
                 terminal.Out.WriteLine($"  held by   {new Cell(string.Join(", ", done.Holders)).Text}");
+                MusterChangeCommands.WriteRemoved(done.Removed, terminal);
             });
         return ExitCode.Ok;
     }

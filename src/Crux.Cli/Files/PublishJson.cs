@@ -2,4 +2,5 @@ namespace Crux.Cli.Files;
 
 /// <summary>The answer of <c>crux publish</c>.</summary>
 internal sealed record PublishJson(
-    string Horde, string Api, string Instance, string Checksum, long SizeBytes, string Exec, string Function, bool SelfRegistering, bool Created, IReadOnlyList<string> Holders);
+    string Horde, string Api, string Instance, string Checksum, long SizeBytes, string Exec, string Function, bool SelfRegistering, bool Created, IReadOnlyList<string> Holders,
+    IReadOnlyList<string> Removed);

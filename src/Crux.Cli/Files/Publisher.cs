@@ -2,8 +2,10 @@ using Crux.Cli.Text;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
 using Crux.Node.Systems;
+using Crux.Pastiche;
 using Crux.Pastiche.Archives;
 using Crux.Placement.Muster;
+using Crux.Placement.Muster.Programs;
 using Google.Protobuf;
 
 namespace Crux.Cli.Files;
@@ -32,27 +34,22 @@ internal static class Publisher
         using var progress = new ProgressLine(run.Terminal);
         var (entryPoint, packed) = await PackAsync(path, keyPath, instance, exec, function, progress, cancellationToken);
         using var upload = packed;
-        var record = new MusterRecord
-        {
-            Horde = flock.Flock,
-            Api = instance.Api,
-            Instance = instance.ToString(),
-            Filename = Path.GetFileName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(path))),
-            Function = entryPoint.Function,
-            PublishedUnixMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
-            Checksum = upload.Checksum.ToString(),
-            SizeBytes = upload.SizeBytes,
-            Exec = entryPoint.Exec,
-            SelfRegistering = entryPoint.SelfRegistering,
-        };
+        var record = entryPoint.ToRecord(flock.Flock, instance, Path.GetFileName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(path))), upload.Checksum, upload.SizeBytes);
         if (existing is not null && MusterRules.FindConflict(existing, record) is { } conflict)
             throw new Failure(ExitCode.Refused, conflict);
 
-        var holders = await upload.SendAsync(run, node, progress, cancellationToken);
+        var holders = await upload.SendAsync(run, node, FileMarks.None, progress, cancellationToken);
+        var reply = await SignAsync(node, key, record, cancellationToken);
+        return new Publication(record, reply.Created, holders, reply.Removed);
+    }
+
+    /// <summary>Signs and stores the record of an archive that is in pastiche.</summary>
+    public static async Task<PublishReply> SignAsync(NodeConnection node, OperatorKey key, MusterRecord record, CancellationToken cancellationToken)
+    {
+        var flock = (await node.GetAuthorityAsync(cancellationToken)).Reply;
         var document = SignedDocument.Sign(key, MusterRules.Kind, $"{flock.Bloc}/{flock.Flock}", record.ToByteArray());
-        var reply = await new MusterDesk.MusterDeskClient(node.Invoker).PublishAsync(
+        return await new MusterDesk.MusterDeskClient(node.Invoker).PublishAsync(
             new PublishRequest { Document = ByteString.CopyFrom(document) }, MusterLookup.Within(node, cancellationToken));
-        return new Publication(record, reply.Created, holders);
     }
 
     // The node decides. This only saves an upload that would end in a refusal.
@@ -78,6 +75,10 @@ internal static class Publisher
                 return true;
             }
             return (entryPoint, await Upload.OfOutputAsync(tar => WithProgressAsync(WriteAsync(tar), packing, progress), progress, cancellationToken));
+        }
+        catch (EntryPointException problem)
+        {
+            throw new Failure(ExitCode.Usage, problem.Message);
         }
         catch (Exception problem) when (problem is InvalidDataException or IOException or UnauthorizedAccessException)
         {

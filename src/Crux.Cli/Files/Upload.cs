@@ -59,26 +59,35 @@ internal sealed class Upload : IDisposable
 
     /// <summary>Sends the bytes unless the node has them, and returns when enough nodes have them on disk.</summary>
     /// <returns>The names of those nodes.</returns>
-    public Task<IReadOnlyList<string>> SendAsync(CommandRun run, NodeConnection node, ProgressLine progress, CancellationToken cancellationToken) =>
+    public Task<IReadOnlyList<string>> SendAsync(CommandRun run, NodeConnection node, FileMarks marks, ProgressLine progress, CancellationToken cancellationToken) =>
         StallGuard.RunAsync<IReadOnlyList<string>>(run, async (moved, token) =>
         {
             using var call = new FileDesk.FileDeskClient(node.Invoker).Put(cancellationToken: token);
-            await TryWriteAsync(call, new PutRequest { Header = new HeldFile { Checksum = Checksum.ToString(), SizeBytes = SizeBytes } });
+            await TryWriteAsync(call, new PutRequest { Header = new HeldFile { Checksum = Checksum.ToString(), SizeBytes = SizeBytes, Marks = (uint)marks } });
             if (await call.ResponseStream.MoveNext(token) && call.ResponseStream.Current.SendContent)
                 await SendContentAsync(call, progress, moved);
             await call.RequestStream.CompleteAsync();
-            var last = new PutReply();
-            await foreach (var reply in call.ResponseStream.ReadAllAsync(token))
-            {
-                moved();
-                last = reply;
-                progress.Show($"Copying to other nodes; held by {string.Join(", ", reply.Holders)}");
-            }
-            progress.Dispose();
-            if (last.Warning.Length > 0)
-                Warn(run, last.Warning);
-            return [.. last.Holders.Order(NaturalOrder.Instance)];
+            return (await FollowAsync(run, call.ResponseStream.ReadAllAsync(token), progress, moved)).Holders;
         }, cancellationToken);
+
+    /// <summary>Shows the node's progress until enough nodes have the file.</summary>
+    public static async Task<(long SizeBytes, IReadOnlyList<string> Holders)> FollowAsync(CommandRun run, IAsyncEnumerable<PutReply> replies, ProgressLine progress, Action moved)
+    {
+        var last = new PutReply();
+        await foreach (var reply in replies)
+        {
+            moved();
+            last = reply;
+            if (reply.Holders.Count == 0)
+                progress.Show("Fetching", reply.DoneBytes, reply.SizeBytes);
+            else
+                progress.Show($"Copying to other nodes; held by {string.Join(", ", reply.Holders)}");
+        }
+        progress.Dispose();
+        if (last.Warning.Length > 0)
+            Warn(run, last.Warning);
+        return (last.SizeBytes, [.. last.Holders.Order(NaturalOrder.Instance)]);
+    }
 
     public void Dispose() => _content.Dispose();
 

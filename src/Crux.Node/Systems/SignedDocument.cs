@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 using Crux.Machines.Flock.Authority;
+using Crux.Machines.Flock.Keys;
 using Crux.Node.Security;
 
 namespace Crux.Node.Systems;
@@ -38,11 +39,14 @@ public sealed class SignedDocument
 
     /// <summary>Signs <paramref name="body"/>, and returns the document's bytes.</summary>
     /// <param name="flockId"><c>bloc/name</c>.</param>
-    public static byte[] Sign(OperatorKey key, string kind, string flockId, ReadOnlySpan<byte> body)
+    public static byte[] Sign(OperatorKey key, string kind, string flockId, ReadOnlySpan<byte> body) => Sign(key.Signer, kind, flockId, body);
+
+    /// <summary>The same with a key to which an operator has delegated.</summary>
+    public static byte[] Sign(P256NodeSigner signer, string kind, string flockId, ReadOnlySpan<byte> body)
     {
-        var publicKey = key.PublicKey;
+        var publicKey = signer.PublicKey.Span;
         Span<byte> signature = stackalloc byte[SignatureBytes];
-        key.Signer.Sign(Message(kind, flockId, body), signature);
+        signer.Sign(Message(kind, flockId, body), signature);
         return [Version, (byte)publicKey.Length, .. publicKey, .. signature, .. body];
     }
 

@@ -1,12 +1,20 @@
 using Crux.Pastiche.Cache;
 using Crux.Pastiche.Holders;
+using Crux.Store;
 
 namespace Crux.Pastiche.Transfers;
 
 /// <summary>The two steps by which a file enters the flock: into this node's cache, and from there to further nodes.</summary>
-internal sealed class FileIntake(FileStore store, CacheSpace space, Fetcher fetcher, HolderLookup lookup, FileNetwork network)
+internal sealed class FileIntake(FileStore store, CacheSpace space, Fetcher fetcher, HolderLookup lookup, FileNetwork network, IGroupInfo? info)
 {
     public IncomingFile NewFile() => new(store, space);
+
+    /// <summary>Has a file deleted later unless something refers to it. Without group info the file stays.</summary>
+    public async Task TryReleaseAsync(Checksum sum)
+    {
+        var releasing = info?.CommitAsync(new([], [ReleasedFiles.Release(sum, network.Time.GetUtcNow())]), CancellationToken.None) ?? Task.CompletedTask;
+        await releasing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     /// <summary>Returns when enough nodes have a file that this node holds.</summary>
     /// <param name="started">Gets the replication, whose holders show the progress.</param>

@@ -3,20 +3,38 @@ using Grpc.Core;
 namespace Crux.Placement.Muster;
 
 /// <summary>Serves <c>crux publish</c> and <c>crux muster</c>.</summary>
-internal sealed class MusterDeskService(MusterStore store) : MusterDesk.MusterDeskBase
+internal sealed class MusterDeskService(MusterStore store, RecordRemoval removal) : MusterDesk.MusterDeskBase
 {
-    public override async Task<PublishReply> Publish(PublishRequest request, ServerCallContext context) =>
-        new() { Created = await store.PublishAsync(request.Document.Memory, context.CancellationToken) };
+    public override async Task<PublishReply> Publish(PublishRequest request, ServerCallContext context)
+    {
+        var (record, isCreated) = await store.PublishAsync(request.Document.Memory, context.CancellationToken);
+        return new PublishReply { Created = isCreated, Removed = { await removal.TrimAfterAsync(record, context.CancellationToken) } };
+    }
 
     public override async Task<ListMusterReply> List(ListMusterRequest request, ServerCallContext context)
     {
-        if (new[] { request.Horde, request.Api }.FirstOrDefault(name => name.Length > 0 && !NameRules.Holds(name)) is { } wrong)
-            throw Invalid($"'{wrong}' is not a name: it needs {NameRules.InWords}.");
-        InstanceName? instance = null;
-        if (request.Instance.Length > 0 && !InstanceName.TryParse(request.Instance, out instance, out var problem))
-            throw Invalid(problem);
-        return new ListMusterReply { Entries = { await store.ListAsync(request.Horde, request.Api, instance, context.CancellationToken) } };
+        var instance = request.Instance.Length > 0 ? ParseInstance(request.Instance) : null;
+        return new ListMusterReply { Entries = { (await store.ListAsync(Checked(request.Horde), Checked(request.Api), instance, context.CancellationToken)).Select(store.Describe) } };
     }
+
+    public override async Task<RemovedRecords> Remove(RemoveRecordRequest request, ServerCallContext context)
+    {
+        await removal.RemoveAsync(ParseInstance(request.Instance), context.CancellationToken);
+        return new RemovedRecords { Instances = { request.Instance } };
+    }
+
+    public override async Task<RemovedRecords> SetRetention(RetentionRule request, ServerCallContext context)
+    {
+        Checked(request.Api);
+        return new RemovedRecords { Instances = { await removal.SetRuleAsync(request, context.CancellationToken) } };
+    }
+
+    public override async Task<RetentionRules> ListRetention(ListRetentionRequest request, ServerCallContext context) =>
+        new() { Rules = { await removal.ListRulesAsync(context.CancellationToken) } };
+
+    private static string Checked(string name) => name.Length == 0 || NameRules.Holds(name) ? name : throw Invalid($"'{name}' is not a name: it needs {NameRules.InWords}.");
+
+    private static InstanceName ParseInstance(string text) => InstanceName.TryParse(text, out var instance, out var problem) ? instance : throw Invalid(problem);
 
     private static RpcException Invalid(string message) => new(new Status(StatusCode.InvalidArgument, message));
 }

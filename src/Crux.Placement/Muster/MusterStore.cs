@@ -10,48 +10,58 @@ namespace Crux.Placement.Muster;
 /// <remarks>Thread-safe. Failures are <see cref="RpcException"/>s with a message for the operator.</remarks>
 internal sealed class MusterStore(IGroupInfo info, PasticheSystem pastiche, NodeContext node)
 {
-    private const string Prefix = "crux/muster/";
+    /// <summary>Records that wait for approval. Another is refused, so that an S3 key can't fill group info.</summary>
+    private const int MaxUnapproved = 200;
 
     /// <summary>Rounds of reading and compare-and-set. The round after a lost race or a lost answer finds the record.</summary>
     private const int MaxAttempts = 3;
 
     /// <summary>The records that match, by horde and api, newest version first. An empty filter matches everything.</summary>
-    public async Task<IEnumerable<MusterEntry>> ListAsync(string horde, string api, InstanceName? instance, CancellationToken cancellationToken)
+    public async Task<List<StoredRecord>> ListAsync(string horde, string api, InstanceName? instance, CancellationToken cancellationToken)
     {
         horde = horde.Length > 0 ? horde : node.Facts.Group;
         api = api.Length > 0 ? api : instance?.Api ?? "";
-        var listing = await info.ListAsync(api.Length > 0 ? $"{Prefix}{horde}/{api}/{instance}" : $"{Prefix}{horde}/", cancellationToken);
-        var found = new List<(InstanceName Name, MusterEntry Entry)>();
-        foreach (var stored in listing.Entries)
-        {
-            if (!MusterRules.TryRead(stored.Value, out var document, out var record) || KeyOf(record) != stored.Key || (instance is not null && record.Instance != instance.ToString()))
-                continue;
-            var entry = new MusterEntry { Document = ByteString.CopyFrom(stored.Value.Span), Publisher = node.Operators.NameOf(document.Signer), Problem = ProblemOf(document) ?? "" };
-            found.Add((InstanceName.Parse(record.Instance), entry));
-        }
-        return found.OrderBy(it => it.Name.Api, StringComparer.Ordinal).ThenByDescending(it => it.Name).Select(it => it.Entry);
+        var found = await ReadAsync(api.Length > 0 ? $"{horde}/{api}/{instance}" : $"{horde}/", cancellationToken);
+        return [.. found.Where(it => instance is null || it.Record.Instance == instance.ToString()).OrderBy(it => it.Name.Api, StringComparer.Ordinal).ThenByDescending(it => it.Name)];
     }
 
-    /// <summary>Stores a signed record. Returns false if the same program is published under its name already.</summary>
-    public async Task<bool> PublishAsync(ReadOnlyMemory<byte> raw, CancellationToken cancellationToken)
+    public async Task<IEnumerable<FileReference>> ListReferencesAsync(CancellationToken cancellationToken) =>
+        (await ReadAsync("", cancellationToken)).SelectMany(it => MusterRules.FilesOf(it.Record).Select(sum => new FileReference(sum, $"the published instance {it.Name}")));
+
+    public MusterEntry Describe(StoredRecord stored) => new()
+    {
+        Document = ByteString.CopyFrom(stored.Entry.Value.Span),
+        Publisher = MusterRules.TryReadDelegation(stored.Record, out _, out var delegation) ? $"s3:{delegation.Name}" : node.Operators.NameOf(stored.Document.Signer),
+        Problem = ProblemOf(stored) ?? "",
+    };
+
+    public string? ProblemOf(StoredRecord stored) => MusterRules.FindProblem(stored.Document, stored.Record, node.Facts.FlockId, node.Operators.RoleOf);
+
+    /// <summary>Refuses a record that could not be stored now, before its archive is. Returns what is stored under its name.</summary>
+    public async Task<InfoEntry?> DemandPlaceAsync(MusterRecord record, CancellationToken cancellationToken)
+    {
+        var entry = await info.GetAsync(StoredRecord.KeyOf(record), cancellationToken);
+        if (StoredRecord.Read(entry) is { } existing && MusterRules.FindConflict(existing.Record, record) is { } conflict)
+            throw Refused(conflict);
+        if (entry is null && MusterRules.NeedsApproval(record) && (await ReadAsync("", cancellationToken)).Count(it => MusterRules.NeedsApproval(it.Record)) >= MaxUnapproved)
+            throw Refused($"{MaxUnapproved} instances wait for approval, which is the limit. See 'crux muster approve' and 'crux muster rm'.");
+        return entry;
+    }
+
+    /// <summary>Stores a signed record. It is not created if the same program is published under its name already.</summary>
+    public async Task<(MusterRecord Record, bool IsCreated)> PublishAsync(ReadOnlyMemory<byte> raw, CancellationToken cancellationToken)
     {
         var record = await CheckAsync(raw, cancellationToken);
-        var key = KeyOf(record);
+        var key = StoredRecord.KeyOf(record);
         for (var attempt = 1; attempt <= MaxAttempts; attempt++)
         {
-            var stored = await info.GetAsync(key, cancellationToken);
-            if (stored is not null && MusterRules.TryRead(stored.Value, out var document, out var existing) && KeyOf(existing) == key)
-            {
-                if (MusterRules.FindConflict(existing, record) is { } conflict)
-                    throw Refused(conflict);
-                // If its publisher is no operator any more, the new signature replaces the old one.
-                if (ProblemOf(document) is null)
-                    return stored.Value.Span.SequenceEqual(raw.Span);
-            }
+            var stored = await DemandPlaceAsync(record, cancellationToken);
+            if (StoredRecord.Read(stored) is { } existing && !IsBetterSigned(record, existing))
+                return (record, existing.Entry.Value.Span.SequenceEqual(raw.Span));
             try
             {
                 if ((await info.CommitAsync(new InfoTransaction([new InfoCondition(key, stored?.Revision ?? 0)], [new InfoWrite(key, raw.ToArray())]), cancellationToken)).Succeeded)
-                    return true;
+                    return (record, true);
             }
             catch (GroupInfoException problem) when (problem.Fault == InfoFault.Indeterminate && attempt < MaxAttempts)
             {
@@ -61,22 +71,26 @@ internal sealed class MusterStore(IGroupInfo info, PasticheSystem pastiche, Node
         throw Refused($"The record of {record.Instance} kept changing while it was written. Try again.");
     }
 
-    private static string KeyOf(MusterRecord record) => $"{Prefix}{record.Horde}/{record.Api}/{record.Instance}";
-
     private static RpcException Refused(string message) => new(new Status(StatusCode.FailedPrecondition, message));
 
-    private string? ProblemOf(SignedDocument document) => document.FindProblem(MusterRules.Kind, node.Facts.FlockId, node.Operators.RoleOf);
+    // A valid signature replaces one that is not valid any more, and an operator's own replaces that of an S3 key.
+    private bool IsBetterSigned(MusterRecord record, StoredRecord existing) =>
+        !MusterRules.NeedsApproval(record) && (ProblemOf(existing) is not null || (record.Delegation.IsEmpty && !existing.Record.Delegation.IsEmpty));
+
+    private async Task<IEnumerable<StoredRecord>> ReadAsync(string below, CancellationToken cancellationToken) =>
+        (await info.ListAsync(StoredRecord.Prefix + below, cancellationToken)).Entries.Select(StoredRecord.Read).OfType<StoredRecord>();
 
     private async Task<MusterRecord> CheckAsync(ReadOnlyMemory<byte> raw, CancellationToken cancellationToken)
     {
         if (!MusterRules.TryRead(raw, out var document, out var record))
             throw new RpcException(new Status(StatusCode.InvalidArgument, "The muster record is malformed or too large. Compare 'crux --version' with 'fulcrum --version'."));
-        if (ProblemOf(document) is { } problem)
+        if (MusterRules.FindSignatureProblem(document, record, node.Facts.FlockId, node.Operators.RoleOf) is { } problem)
             throw new RpcException(new Status(StatusCode.PermissionDenied, $"{record.Instance} was not published: {problem}. See 'crux operator list'."));
         if (record.Horde != node.Facts.Group)
             throw Refused($"There is no horde '{record.Horde}'. This flock has only '{node.Facts.Group}'.");
-        if ((await pastiche.ListAsync([Checksum.Parse(record.Checksum)], cancellationToken)).Files.Count == 0)
-            throw Refused($"{record.Instance} was not published: no reachable node holds {record.Checksum}. Run 'crux publish' again.");
+        var held = (await pastiche.ListAsync([.. MusterRules.FilesOf(record)], cancellationToken)).Files.Select(file => file.Checksum);
+        if (record.Files.Prepend(record.Checksum).Except(held).FirstOrDefault() is { } missing)
+            throw Refused($"{record.Instance} was not published: no reachable node holds {missing}. Run 'crux publish' again.");
         return record;
     }
 }

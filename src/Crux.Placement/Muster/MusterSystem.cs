@@ -1,5 +1,6 @@
 using Crux.Node.Systems;
 using Crux.Pastiche;
+using Crux.Pastiche.S3;
 using Crux.Store;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
@@ -9,20 +10,34 @@ using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 namespace Crux.Placement.Muster;
 
 /// <summary>Muster on one node. It has no state of its own: the records are in group info, and the archives in pastiche.</summary>
-public sealed class MusterSystem(NodeContext context) : INodeSystem
+public sealed class MusterSystem : INodeSystem, IArtifactPublisher
 {
-    private readonly List<Func<CancellationToken, Task<IEnumerable<InstanceUse>>>> _uses = [];
-    private readonly MusterStore _store = new(context.Get<IGroupInfo>(), context.Get<PasticheSystem>(), context);
+    private readonly MusterStore _store;
+    private readonly RecordRemoval _removal;
+    private readonly UploadPublisher _uploads;
+
+    /// <summary>Makes the system, after group info and pastiche.</summary>
+    public MusterSystem(NodeContext context)
+    {
+        var (info, pastiche) = (context.Get<IGroupInfo>(), context.Get<PasticheSystem>());
+        _store = new MusterStore(info, pastiche, context);
+        _removal = new RecordRemoval(_store, info, context);
+        _uploads = new UploadPublisher(_store, _removal, pastiche, context);
+        pastiche.Retention.KeepInFlock(_store.ListReferencesAsync);
+    }
 
     /// <inheritdoc/>
     public IReadOnlyList<ServiceDescriptor> OperatorServices => [MusterDesk.Descriptor];
 
     /// <summary>Names instances that <c>crux muster rm</c> refuses and the retention rule skips. Call it in a system's constructor.</summary>
     /// <param name="uses">Runs on any node. If it throws an <see cref="Grpc.Core.RpcException"/>, nothing is removed.</param>
-    public void KeepInstances(Func<CancellationToken, Task<IEnumerable<InstanceUse>>> uses) => _uses.Add(uses);
+    public void KeepInstances(Func<CancellationToken, Task<IEnumerable<InstanceUse>>> uses) => _removal.Uses.Add(uses);
 
     /// <inheritdoc/>
-    public void AddServices(IServiceCollection services) => services.AddSingleton(new MusterDeskService(_store));
+    public Task PublishAsync(UploadedArtifact artifact, CancellationToken cancellationToken) => _uploads.PublishAsync(artifact, cancellationToken);
+
+    /// <inheritdoc/>
+    public void AddServices(IServiceCollection services) => services.AddSingleton(new MusterDeskService(_store, _removal));
 
     /// <inheritdoc/>
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<MusterDeskService>();

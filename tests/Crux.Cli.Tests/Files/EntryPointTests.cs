@@ -2,8 +2,8 @@ using System.Reflection;
 using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
-using Crux.Cli.Files;
 using Crux.Pastiche.Archives;
+using Crux.Placement.Muster.Programs;
 
 namespace Crux.Cli.Tests.Files;
 
@@ -68,14 +68,14 @@ public sealed class EntryPointTests : IDisposable
     public void A_mistake_is_refused_with_its_fix(string files, string? exec, string? method, string fix)
     {
         using var tree = Open(files);
-        Assert.Contains(fix, Assert.Throws<Failure>(() => Find(tree, exec, method is null ? null : $"{Plugin}.{method}")).Message, StringComparison.Ordinal);
+        Assert.Contains(fix, Assert.Throws<EntryPointException>(() => Find(tree, exec, method is null ? null : $"{Plugin}.{method}")).Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_function_of_another_instance_is_refused()
     {
         using var tree = Open("ntp.dll:plugin");
-        var failure = Assert.Throws<Failure>(() => new EntryPointFinder(tree, "out").Find(InstanceName.Parse("ntp_3"), null, $"{Plugin}.Run"));
+        var failure = Assert.Throws<EntryPointException>(() => new EntryPointFinder(tree, "out").Find(InstanceName.Parse("ntp_3"), null, $"{Plugin}.Run"));
         Assert.Contains("Publish it with --as ntp_2", failure.Message, StringComparison.Ordinal);
     }
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Crux.Machines.Flock.Authority;
+using Crux.Machines.Flock.Keys;
 using Crux.Node.Security;
 using Crux.Node.Systems;
 using Crux.Pastiche.Cache;
@@ -19,7 +20,7 @@ internal sealed class KeyRing : IDisposable
 
     private readonly Lock _gate = new();
     private readonly NodeContext _node;
-    private readonly ECDiffieHellman _own = ECDiffieHellman.Create(ECCurve.NamedCurves.nistP256);
+    private readonly P256NodeSigner _own;
     private readonly SemaphoreSlim _lookups = new(MaxLookups);
     private readonly Dictionary<string, (ReadOnlyMemory<byte> Raw, Id128 Signer, Credential Credential)> _opened = [];
 
@@ -27,14 +28,15 @@ internal sealed class KeyRing : IDisposable
     {
         _node = node;
         var path = Path.Join(Disk.MakeDirectory(folder), "endpoint.key");
+        var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         if (DurableFile.IsThere(path))
-            _own.ImportFromPem(File.ReadAllText(path));
+            key.ImportFromPem(File.ReadAllText(path));
         else
-            DurableFile.Create(path, Encoding.ASCII.GetBytes(_own.ExportPkcs8PrivateKeyPem()));
-        PublicKey = _own.ExportSubjectPublicKeyInfo();
+            DurableFile.Create(path, Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem()));
+        _own = new P256NodeSigner(key);
     }
 
-    public byte[] PublicKey { get; }
+    public ReadOnlySpan<byte> PublicKey => _own.PublicKey.Span;
 
     /// <exception cref="S3Exception">This endpoint does not accept the key.</exception>
     public async Task<Credential> FindAsync(string accessKey, CancellationToken cancellationToken)

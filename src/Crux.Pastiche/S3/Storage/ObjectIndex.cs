@@ -77,9 +77,6 @@ internal sealed class ObjectIndex(IGroupInfo info, TimeProvider time) : IDisposa
     public Task ChangeAsync(string bucket, IReadOnlyList<string> keys, ObjectRecord? record, Action<ObjectRecord?> demand, CancellationToken cancellationToken) =>
         CommitAsync((catalog, writes) => PlanAsync(catalog, bucket, keys, record, demand, writes, cancellationToken), cancellationToken);
 
-    /// <summary>Has a file deleted later unless something refers to it.</summary>
-    public Task ReleaseAsync(Checksum sum) => info.CommitAsync(new([], [ReleasedFiles.Release(sum, time.GetUtcNow())]), CancellationToken.None);
-
     public void Dispose() => _writing.Dispose();
 
     private static bool IsBucketName(string name) => name is [not ('.' or '-'), _, .., not ('.' or '-')] and { Length: <= 63 }

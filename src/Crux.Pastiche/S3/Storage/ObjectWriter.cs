@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Crux.Machines.Flock.Keys;
 using Crux.Pastiche.Cache;
 using Crux.Pastiche.S3.Protocol;
 
@@ -40,7 +41,7 @@ internal sealed class ObjectWriter(ObjectIndex index, PasticheParts pastiche, IA
         }
         catch
         {
-            await index.ReleaseAsync(sum).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await pastiche.Intake.TryReleaseAsync(sum);
             throw;
         }
     }
@@ -67,13 +68,14 @@ internal sealed class ObjectWriter(ObjectIndex index, PasticheParts pastiche, IA
             throw S3Exception.Invalid("The key of an object with crux-instance must end in a file name.");
         using var key = ECDsa.Create();
         key.ImportPkcs8PrivateKey(request.Credential.Secret.SigningKey.Span, out _);
+        using var signer = new P256NodeSigner(key);
         await _publishing.WaitAsync(request.Aborted);
         using var turn = new Lease(() => _publishing.Release());
         try
         {
             var path = File.CreateSymbolicLink(Path.Join(Disk.MakeDirectory(Path.Join(scratch, "upload")), name), Path.GetFullPath(contentPath)).FullName;
             var (exec, function) = (MetadataOf(record, "crux-exec"), MetadataOf(record, "crux-function"));
-            await publisher!.PublishAsync(new UploadedArtifact(path, scratch, instance, exec, function, key, request.Credential.Record.Delegation.Memory), request.Aborted);
+            await publisher!.PublishAsync(new UploadedArtifact(path, scratch, instance, exec, function, signer, request.Credential.Record.Delegation.Memory), request.Aborted);
         }
         catch (InvalidDataException problem)
         {

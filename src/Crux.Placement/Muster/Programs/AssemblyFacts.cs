@@ -2,7 +2,7 @@ using System.Reflection;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
 
-namespace Crux.Cli.Files;
+namespace Crux.Placement.Muster.Programs;
 
 /// <summary>What publishing needs to know about a .NET assembly. It comes from the metadata: the assembly is never loaded.</summary>
 /// <param name="HasMain">Whether it has an entry point.</param>

@@ -1,4 +1,4 @@
-namespace Crux.Cli.Files;
+namespace Crux.Placement.Muster.Programs;
 
 /// <summary>A method with <c>[CruxService]</c>.</summary>
 /// <param name="Name"><c>Namespace.Type.Method</c>, with <c>+</c> before a nested type.</param>

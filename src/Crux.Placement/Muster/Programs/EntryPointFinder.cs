@@ -1,11 +1,11 @@
 using Crux.Pastiche.Archives;
 
-namespace Crux.Cli.Files;
+namespace Crux.Placement.Muster.Programs;
 
 /// <summary>Finds out how to start an artifact, and refuses one that could not start.</summary>
-/// <remarks>It gives the program its run bit in the artifact. Every refusal is a <see cref="Failure"/> that names the fix.</remarks>
+/// <remarks>It gives the program its run bit in the artifact. Every refusal is an <see cref="EntryPointException"/>.</remarks>
 /// <param name="path">What the operator named, for messages.</param>
-internal sealed class EntryPointFinder(ArtifactTree tree, string path)
+public sealed class EntryPointFinder(ArtifactTree tree, string path)
 {
     private const string RuntimeConfig = ".runtimeconfig.json";
 
@@ -14,6 +14,7 @@ internal sealed class EntryPointFinder(ArtifactTree tree, string path)
 
     private readonly List<ArtifactEntry> _files = [.. tree.Entries.Where(entry => entry.Source is not null)];
 
+    /// <summary>The entry point that <paramref name="exec"/> or <paramref name="function"/> names, or else the only one.</summary>
     public EntryPoint Find(InstanceName instance, string? exec, string? function)
     {
         if (exec is not null && function is not null)
@@ -23,7 +24,7 @@ internal sealed class EntryPointFinder(ArtifactTree tree, string path)
         return function is not null ? FindFunction(instance, function) : Check(exec is not null ? Normalize(exec) : FindDotnetProgram() ?? FindExecutable());
     }
 
-    private static Failure Wrong(string message) => new(ExitCode.Usage, message);
+    private static EntryPointException Wrong(string message) => new(message);
 
     private static bool IsAssemblyName(string name) => name.EndsWith(".dll", StringComparison.Ordinal);
 
@@ -31,7 +32,27 @@ internal sealed class EntryPointFinder(ArtifactTree tree, string path)
 
     private static int DepthOf(string name) => name.AsSpan().Count('/');
 
-    private static string Choices(IEnumerable<string> names) => FilesCommand.Brief([.. names]);
+    private static string Choices(IEnumerable<string> names)
+    {
+        const int Shown = 5;
+        var all = names.ToList();
+        return string.Join(", ", all.Take(Shown)) + (all.Count > Shown ? $" and {all.Count - Shown} more" : "");
+    }
+
+    // Byte 5 of an ELF header gives the byte order, and bytes 18 and 19 the machine.
+    private static string ArchOf(byte[] head) => head is not [0x7F, (byte)'E', (byte)'L', (byte)'F', ..] || head.Length < 20 ? ""
+        : (head[5] == 2 ? (head[18] << 8) | head[19] : (head[19] << 8) | head[18]) switch
+        {
+            3 => "x86",
+            21 => "ppc64le",
+            22 => "s390x",
+            40 => "arm",
+            62 => "x64",
+            183 => "arm64",
+            243 => "riscv64",
+            258 => "loongarch64",
+            var other => $"elf-{other}",
+        };
 
     private static string Normalize(string exec) => Path.IsPathRooted(exec) || exec.Split('/').Contains("..")
         ? throw Wrong($"--exec {exec} is not inside what is published. Give a path relative to its top, such as --exec bin/server.")
@@ -128,7 +149,7 @@ internal sealed class EntryPointFinder(ArtifactTree tree, string path)
             CheckExecutable(file);
         var isDotnet = tree.FindFile(stem + RuntimeConfig) is not null;
         var linksClient = tree.FindFile(DirectoryOf(stem) + "Crux.Client.dll") is not null;
-        return new EntryPoint(exec, "", isDotnet && linksClient && Assemblies(name => DirectoryOf(name) == DirectoryOf(stem)).Any(assembly => assembly.Facts.HostsService));
+        return new EntryPoint(exec, "", isDotnet && linksClient && Assemblies(name => DirectoryOf(name) == DirectoryOf(stem)).Any(assembly => assembly.Facts.HostsService), ArchOf(HeadOf(file)));
     }
 
     private void CheckAssembly(ArtifactEntry file, string stem)

@@ -1,0 +1,4 @@
+namespace Crux.Cli.Files;
+
+/// <summary>The answer of <c>crux muster rm</c> and <c>approve</c>.</summary>
+internal sealed record MusterChangeJson(string Instance, IReadOnlyList<string> Removed);

@@ -1,0 +1,4 @@
+namespace Crux.Cli.Files;
+
+/// <summary>The answer of <c>crux muster keep</c>. A count of 0 keeps all.</summary>
+internal sealed record RetentionJson(uint Default, IReadOnlyDictionary<string, uint> Apis, IReadOnlyList<string> Removed);

@@ -1,0 +1,7 @@
+namespace Crux.Cli.S3;
+
+/// <summary>The answer of <c>crux s3 endpoints</c>.</summary>
+internal sealed record S3EndpointsJson(IReadOnlyList<S3EndpointsJson.Endpoint> Endpoints)
+{
+    public sealed record Endpoint(string Node, string Url);
+}

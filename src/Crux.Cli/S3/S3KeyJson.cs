@@ -1,0 +1,28 @@
+using System.Text.Json.Serialization;
+using Crux.Cli.Text;
+using Crux.Pastiche.S3;
+using Crux.Placement.Muster;
+
+namespace Crux.Cli.S3;
+
+/// <summary>An S3 key, as the commands of <c>crux s3 key</c> show it.</summary>
+/// <param name="Publishes">The apis that it may publish without approval.</param>
+/// <param name="Nodes">The endpoints that accept it.</param>
+internal sealed record S3KeyJson(string Name, string AccessKey, bool ReadOnly, IReadOnlyList<string> Publishes, IReadOnlyList<string> Nodes)
+{
+    /// <summary>Only when the key is made.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SecretKey { get; init; }
+
+    /// <summary>Only when the key is made: the URL of one endpoint.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Endpoint { get; init; }
+
+    public static S3KeyJson Of(KeyRecord key) => new(
+        key.Name, key.AccessKey, key.ReadOnly, MusterRules.TryReadDelegation(new MusterRecord { Delegation = key.Delegation }, out _, out var delegation) ? delegation.Apis : [],
+        [.. key.ForEndpoints.Keys.Order(NaturalOrder.Instance)]);
+
+    public sealed record Listing(IReadOnlyList<S3KeyJson> Keys);
+
+    public sealed record Removal(string Name);
+}
