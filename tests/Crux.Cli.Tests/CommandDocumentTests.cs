@@ -17,11 +17,11 @@ public sealed partial class CommandDocumentTests
     [GeneratedRegex(@"^## (?<title>.+)$", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex Heading { get; }
 
-    [GeneratedRegex(@"(?<![\w-])--[a-z][a-z-]*")]
+    [GeneratedRegex(@"(?<![\w-])--[a-z][a-z0-9-]*")]
     private static partial Regex Named { get; }
 
     // A command as it stands in code: at the beginning of a line, or of what is set apart by a back-tick or a quote. 'crux identity v1' is what is signed with.
-    [GeneratedRegex(@"(?<=^(\$ |sudo )?|[`'(])crux (?![a-z ]+\sv\d)(?<words>[a-z][a-z-]*( [a-z][a-z-]*)?)", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"(?<=^(\$ |sudo )?|[`'(])crux (?![a-z ]+\sv\d)(?<words>[a-z][a-z0-9-]*( [a-z][a-z0-9-]*)?)", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex Line { get; }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed partial class CommandDocumentTests
     }
 
     private static IEnumerable<(string Path, Command Command)> LeavesOf(Command command, string path) =>
-        command.Subcommands.Count == 0 ? [(path, command)] : command.Subcommands.SelectMany(it => LeavesOf(it, $"{path} {it.Name}".Trim()));
+        command.Subcommands.SelectMany(it => LeavesOf(it, $"{path} {it.Name}".Trim())).Concat(path.Length > 0 && (command.Action is not null || command.Subcommands.Count == 0) ? [(path, command)] : []);
 
     private static IEnumerable<string> OptionsOf(Command command) => command.Options.Where(option => option is not (HelpOption or VersionOption)).Select(option => option.Name);
 

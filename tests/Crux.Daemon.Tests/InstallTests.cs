@@ -12,7 +12,7 @@ public sealed partial class InstallTests
     private static readonly string Folder = Path.Combine(Root(), "deploy");
     private static readonly string[] Settings = [.. typeof(CruxNodeOptions).GetProperties(BindingFlags.Public | BindingFlags.Instance).Where(it => it.CanWrite).Select(it => it.Name).Order(StringComparer.Ordinal)];
 
-    [GeneratedRegex("`(?<key>[A-Z][A-Za-z]+)`")]
+    [GeneratedRegex("`(?<key>[A-Z][A-Za-z0-9]+)`")]
     private static partial Regex Key { get; }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using Crux.Node;
 using Crux.Node.Systems;
 using Crux.Node.Tests.Systems;
 using Crux.System.Tests.Lab;
@@ -17,13 +18,17 @@ internal sealed class FileFlock : IAsyncDisposable
 
     /// <param name="racks">One letter for each node.</param>
     /// <param name="oldNode">The name of a node that has no pastiche.</param>
-    public FileFlock(TimeSpan repairDelay, string racks = "", string oldNode = "") => Nodes = new SystemsFlock(new SystemEntry("pastiche", context =>
+    public FileFlock(TimeSpan repairDelay, string racks = "", string oldNode = "", Action<int, FileCacheOptions>? configure = null) => Nodes = new SystemsFlock(new SystemEntry("pastiche", context =>
     {
         _folders[context.Facts.Name] = Path.Join(context.FlockDirectory, "pastiche");
-        return context.Facts.Name == oldNode ? new Nothing() : new PasticheSystem(context, new PasticheOptions { RepairDelay = repairDelay });
+        return context.Facts.Name == oldNode ? new Nothing() : new PasticheSystem(context, new PasticheOptions { RepairDelay = repairDelay, MaintenancePeriod = TimeSpan.FromHours(1), FanOut = 2 });
     }))
     {
-        Configure = (number, options) => options.Rack = number <= racks.Length ? $"{racks[number - 1]}" : "",
+        Configure = (number, options) =>
+        {
+            options.Rack = number <= racks.Length ? $"{racks[number - 1]}" : "";
+            configure?.Invoke(number, options.Files);
+        },
     };
 
     public SystemsFlock Nodes { get; }
@@ -65,6 +70,30 @@ internal sealed class FileFlock : IAsyncDisposable
             await call.RequestStream.WriteAsync(new PutRequest { Data = ByteString.CopyFrom(chunk) }, Cancel);
         await call.RequestStream.CompleteAsync();
         return await call.ResponseStream.ReadAllAsync(Cancel).LastAsync(Cancel);
+    }
+
+    /// <summary>Stores a file on exactly these nodes.</summary>
+    public async Task<Checksum> SeedAsync(byte[] content, params int[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            using var incoming = On(node).Parts.Intake.NewFile();
+            using var stream = new MemoryStream(content);
+            await incoming.OpenAsync(content.Length, Cancel);
+            await incoming.ReceiveAsync(buffer => stream.ReadAsync(buffer, Cancel), [], Cancel);
+            await incoming.CommitAsync();
+        }
+        return SumOf(content);
+    }
+
+    public Holder HolderOf(int node) => On(node).Parts.Network.Self;
+
+    /// <summary>Runs a task through node 1, and returns each node's problem or else its outcome, by name.</summary>
+    public async Task<List<string>> RunAsync(FileAction action, Checksum sum, params IEnumerable<Holder> nodes)
+    {
+        using var call = Desk(1).Run(new FileTask { Checksum = sum.ToString(), Action = action, Nodes = { nodes } }, cancellationToken: Cancel);
+        return await call.ResponseStream.ReadAllAsync(Cancel).SelectMany(progress => progress.Nodes).Where(node => node.Outcome.Length > 0)
+            .OrderBy(node => node.Name).Select(node => node.Problem.Length > 0 ? node.Problem : node.Outcome).ToListAsync(Cancel);
     }
 
     public ValueTask DisposeAsync() => Nodes.DisposeAsync();

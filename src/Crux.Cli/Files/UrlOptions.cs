@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Amazon.S3;
-using Amazon.S3.Model;
 using Crux.Cli.Manifests;
 using Crux.Pastiche;
 
@@ -56,7 +55,7 @@ internal sealed class UrlOptions
         {
             using var client = S3Input.Connect(run.Terminal, run.Parsed.GetValue(Endpoint));
             var protocol = client.Config.ServiceURL?.StartsWith("http:", StringComparison.OrdinalIgnoreCase) == true ? Protocol.HTTP : Protocol.HTTPS;
-            return await client.GetPreSignedURLAsync(new GetPreSignedUrlRequest { BucketName = bucket, Key = key, Protocol = protocol, Expires = DateTime.UtcNow + SignatureLifetime });
+            return await client.GetPreSignedURLAsync(new() { BucketName = bucket, Key = key, Protocol = protocol, Expires = DateTime.UtcNow + SignatureLifetime });
         }
         catch (Exception problem) when (problem is Amazon.Runtime.AmazonClientException or ArgumentException)
         {

@@ -107,7 +107,7 @@ internal static class S3Command
             Examples = [("crux s3 key rm ci", "its presigned URLs stop working too")],
         }.Asking(terminal, options, async (run, node, token) =>
         {
-            var request = new KeyName { Name = run.Parsed.GetValue(name) };
+            var request = new KeyName { Name = run.Parsed.GetValue(name)! };
             await new S3Desk.S3DeskClient(node.Invoker).RemoveKeyAsync(request, MusterLookup.Within(node, token));
             run.Answer(() => new S3KeyJson.Removal(request.Name), screen => screen.Out.WriteLine($"Removed the S3 key {request.Name}."));
             return ExitCode.Ok;

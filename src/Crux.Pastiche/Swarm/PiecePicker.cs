@@ -13,10 +13,13 @@ internal sealed class PiecePicker
     private const int Window = 128;
 
     /// <summary>A request is late after this many times the usual latency.</summary>
-    private const int LateFactor = 2;
+    private const int LateFactor = 3;
 
     /// <summary>A neighbour in the rack loses its preference when it is this many times slower than one outside.</summary>
     private const int SlowFactor = 4;
+
+    /// <summary>A neighbour in the rack that is fetching too loses its preference when it is this many pieces ahead, so that this node can catch up.</summary>
+    private const int MaxLead = 16;
 
     private static readonly TimeSpan FirstLatency = TimeSpan.FromSeconds(1), MinLatency = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MinPollPause = TimeSpan.FromMilliseconds(10), MaxPollPause = TimeSpan.FromMilliseconds(500);
@@ -77,6 +80,7 @@ internal sealed class PiecePicker
                 continue;
             Set(source.Pieces, piece);
             _availability[piece]++;
+            source.Announced++;
         }
     }
 
@@ -144,7 +148,8 @@ internal sealed class PiecePicker
         var slow = TimeSpan.FromTicks(SlowFactor * Math.Max(MinLatency.Ticks, source.Latency.Ticks));
         foreach (var other in _sources)
         {
-            if (other.IsNear && other.Latency < slow && (other.Requested is null || now - other.RequestedAt < slow) && (bits &= ~other.Pieces[word]) == 0)
+            if (other.IsNear && other.Announced <= _availability.Length - Missing + MaxLead
+                && other.Latency < slow && (other.Requested is null || now - other.RequestedAt < slow) && (bits &= ~other.Pieces[word]) == 0)
                 break;
         }
         return bits;

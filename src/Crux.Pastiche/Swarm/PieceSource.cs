@@ -9,6 +9,9 @@ internal sealed class PieceSource(int words, bool isNear)
     /// <summary>One bit for each piece that it has.</summary>
     public ulong[] Pieces { get; } = new ulong[words];
 
+    /// <summary>How many pieces it has announced one by one. It stays 0 for a neighbour that was complete from the start.</summary>
+    public int Announced { get; set; }
+
     public bool IsComplete { get; set; }
 
     /// <summary>The piece that it asks this node to take next.</summary>

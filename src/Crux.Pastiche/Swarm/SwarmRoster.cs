@@ -5,7 +5,7 @@ namespace Crux.Pastiche.Swarm;
 internal sealed class SwarmRoster(Random random)
 {
     /// <summary>Neighbours given to one node.</summary>
-    public const int Given = 10;
+    public const int Given = 8;
 
     /// <summary>A node connects back only while it has fewer neighbours than this.</summary>
     public const int MaxNeighbours = 32;

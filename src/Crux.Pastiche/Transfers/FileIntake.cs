@@ -25,6 +25,9 @@ internal sealed class FileIntake(FileStore store, CacheSpace space, Fetcher fetc
         var replication = new Replication(sum, store.Find(sum)?.SizeBytes ?? 0, [network.Self], fetcher, network) { Marks = marks };
         started?.Invoke(replication);
         var known = await lookup.AskLeaderAsync([sum], cancellationToken);
+        // The leader's table lags, and a node that has just lost its copy must not be preferred to one in a better rack.
+        if (known?.Files.SelectMany(file => file.Holders).Any(holder => holder.NodeId != network.Self.NodeId) == true)
+            known = await lookup.ListAsync([sum], cancellationToken);
         await replication.RunAsync([.. known?.Files.SelectMany(file => file.Holders) ?? []], cancellationToken);
     }
 }

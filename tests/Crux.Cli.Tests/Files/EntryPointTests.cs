@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
+using System.Runtime.InteropServices;
 using Crux.Pastiche.Archives;
 using Crux.Placement.Muster.Programs;
 
@@ -28,6 +29,13 @@ public sealed class EntryPointTests : IDisposable
 
         Assert.Equal(new EntryPoint(expected, "", SelfRegistering: false), Find(tree, exec));
         Assert.True(expected.EndsWith(".dll", StringComparison.Ordinal) || tree.FindFile(expected)!.IsExecutable);
+    }
+
+    [Fact]
+    public void An_executable_names_the_processor_that_it_needs()
+    {
+        using var tree = ArtifactTree.Open("/bin/sh", ArchiveLimits.Default, TestContext.Current.CancellationToken);
+        Assert.Equal(RuntimeInformation.OSArchitecture.ToString().ToLowerInvariant(), Find(tree).Arch);
     }
 
     [Theory]

@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
+using Crux.Cli.Files;
 using Crux.Node.Tests.Systems;
+using Crux.Pastiche;
 using Crux.Placement;
 
 namespace Crux.Cli.Tests.Files;
@@ -40,5 +42,27 @@ public sealed class FilesCommandTests
         Assert.Contains("is a directory", (await LocalAsync("files", "put", flock.Folder)).Error, StringComparison.Ordinal);
         Assert.Contains("There is no file", (await LocalAsync("files", "put", source + "x")).Error, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Usage, (await LocalAsync("files", "where", "sha256:12")).Code);
+
+        Assert.Matches("pinned +2 +n1, n3", (await LocalAsync("files", "pin", sum, "--on", "name != \"n2\"")).Out);
+        Assert.Contains("It is pinned", (await LocalAsync("files", "rm", sum)).Error, StringComparison.Ordinal);
+        var partly = await LocalAsync("files", "rm", sum, "--on", "n1, n2", "--json");
+        Assert.Equal(ExitCode.Refused, partly.Code);
+        Assert.Equal(["failed", "removed"], partly.Json.GetProperty("nodes").EnumerateArray().Select(node => node.GetProperty("outcome").GetString()));
+        Assert.Matches("held +3 +n1, n2, n3", (await LocalAsync("files", "preload", sum)).Out);
+        await File.WriteAllTextAsync(await flock[3].GetSystem<IPastiche>().FetchAsync(Checksum.Parse(sum), Cancel), "damaged", Cancel);
+        Assert.Matches(@"intact +2 +n1, n2\s+repaired +1 +n3", (await LocalAsync("files", "verify", sum)).Out);
+        Assert.Equal(ExitCode.Usage, (await LocalAsync("files", "preload", sum, "--on", "n7")).Code);
+        Assert.Equal(ExitCode.No, (await LocalAsync("files", "preload", sum, "--on", "label(gpu)")).Code);
+        await LocalAsync("files", "unpin", sum);
+        Assert.Equal((ExitCode.Ok, ExitCode.No), ((await LocalAsync("files", "rm", sum)).Code, (await LocalAsync("files", "rm", sum)).Code));
+    }
+
+    [Fact]
+    public void Progress_shows_a_bar_the_recent_rate_and_the_time_left()
+    {
+        var meter = new TransferMeter(0, TimeSpan.Zero);
+
+        Assert.Matches(@"^\[###-{9}\] 25% of 40.0 MB, 1.0 MB/s, 30 ?s left$", meter.Describe(10_000_000, 40_000_000, TimeSpan.FromSeconds(10)));
+        Assert.Equal("20.0 MB, 5.0 MB/s", meter.Describe(20_000_000, 0, TimeSpan.FromSeconds(12)));
     }
 }

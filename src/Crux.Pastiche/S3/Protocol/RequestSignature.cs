@@ -55,12 +55,13 @@ internal sealed class RequestSignature
             .OrderBy(pair => pair.Name, StringComparer.Ordinal).Select(pair => $"{pair.Name}={pair.Value}");
         var headers = _signedHeaders.Split(';').Distinct(StringComparer.OrdinalIgnoreCase)
             .Select(name => $"{name}:{string.Join(' ', $"{_headers[name]}".Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))}\n");
-        var rest = $"{string.Join('&', query)}\n{string.Concat(headers)}\n{_signedHeaders}\n{PayloadHash}";
+        var rest = $"{string.Join('&', query)}\n{string.Concat(headers)}\n{_signedHeaders}";
         var chain = new SignatureChain(secretKey, _timestamp, _scope);
         // Some clients sign the path as they send it, and others in its canonical encoding. Both name the same key.
-        return new[] { RequestTarget.EncodePath(_target.Path), _target.RawPath }.Any(path => chain.AcceptRequest($"{method}\n{path}\n{rest}", _signature))
-            ? chain
-            : throw S3Exception.WrongSignature();
+        string[] paths = [RequestTarget.EncodePath(_target.Path), _target.RawPath];
+        // A presigned URL may leave the payload unsigned, whatever its user then declares about it.
+        string[] payloads = _isPresigned ? [Unsigned, PayloadHash] : [PayloadHash];
+        return paths.Any(path => payloads.Any(payload => chain.AcceptRequest($"{method}\n{path}\n{rest}\n{payload}", _signature))) ? chain : throw S3Exception.WrongSignature();
     }
 
     private S3Exception Malformed(string why) => new(400, _isPresigned ? "AuthorizationQueryParametersError" : "AuthorizationHeaderMalformed", $"The signature is malformed: {why}.");

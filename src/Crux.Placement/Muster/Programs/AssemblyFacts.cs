@@ -9,7 +9,7 @@ namespace Crux.Placement.Muster.Programs;
 /// <param name="HostsService">Whether it calls one of the hosts in Crux.Client, which register their service.</param>
 /// <param name="Services">Its methods with <c>[CruxService]</c>.</param>
 /// <param name="HasWantedMethod">Whether it has the method that was asked for, with or without the attribute.</param>
-internal sealed record AssemblyFacts(bool HasMain, bool HostsService, IReadOnlyList<ServiceMethod> Services, bool HasWantedMethod)
+public sealed record AssemblyFacts(bool HasMain, bool HostsService, IReadOnlyList<ServiceMethod> Services, bool HasWantedMethod)
 {
     private const int ServiceParameters = 3;
 

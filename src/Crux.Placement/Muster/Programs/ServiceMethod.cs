@@ -4,4 +4,4 @@ namespace Crux.Placement.Muster.Programs;
 /// <param name="Name"><c>Namespace.Type.Method</c>, with <c>+</c> before a nested type.</param>
 /// <param name="Instance">The name in the attribute.</param>
 /// <param name="IsCallable">Whether it is static, not generic, and has three parameters.</param>
-internal sealed record ServiceMethod(string Name, string Instance, bool IsCallable);
+public sealed record ServiceMethod(string Name, string Instance, bool IsCallable);
