@@ -9,7 +9,10 @@ internal sealed class FilePeerService(PasticheParts parts) : FilePeer.FilePeerBa
     public override async Task<Presence> Confirm(ConfirmRequest request, ServerCallContext context)
     {
         var sum = PasticheFault.Parse(request.Checksum);
-        return new Presence { Held = (!request.Verify || await parts.Verifier.VerifyAsync(sum, context.CancellationToken)) && parts.Store.Find(sum) is { IsLeaving: false } };
+        if ((request.Verify && !await parts.Verifier.VerifyAsync(sum, context.CancellationToken)) || parts.Store.Find(sum) is null)
+            return new Presence();
+        await parts.Store.MarkAsync(sum, (FileMarks)request.Marks);
+        return new Presence { Held = parts.Store.Find(sum) is { IsLeaving: false } };
     }
 
     public override async Task<Presence> Import(FileRequest request, ServerCallContext context)

@@ -12,6 +12,8 @@ internal sealed class RateLimit(long? bytesPerSecond, TimeProvider time)
     private readonly long _started = time.GetTimestamp();
     private TimeSpan _busyUntil;
 
+    public bool IsLimited => bytesPerSecond is not null;
+
     public Task WaitAsync(int bytes, CancellationToken cancellationToken) =>
         Take(bytes, time.GetElapsedTime(_started)) is { Ticks: > 0 } wait ? Task.Delay(wait, time, cancellationToken) : Task.CompletedTask;
 

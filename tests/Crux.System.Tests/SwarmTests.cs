@@ -28,7 +28,7 @@ public sealed class SwarmTests
         {
             foreach (var node in flock.Nodes)
                 Assert.Equal(2, (await node.InsistAsync(it => it.MembersAsync(), Cancel)).Members.Count(member => !member.Unreachable));
-            return ReceivedBytes(puller.Host) > 6_000_000 ? null : puller.Process.Story;
+            return puller.Host.ReceivedBytes() > 6_000_000 ? null : puller.Process.Story;
         }, Cancel);
         puller.Process.Signal(LabSignal.Kill);
         await puller.Process.WaitForExitAsync(Limit, Cancel);
@@ -41,7 +41,4 @@ public sealed class SwarmTests
         Assert.True(content.AsSpan().SequenceEqual(File.ReadAllBytes(copy)));
         Assert.Matches($@"Resuming sha256:{sum}: \d+ of 64 pieces", puller.Process.Out + puller.Process.Error);
     }
-
-    private static long ReceivedBytes(LabHost host) =>
-        long.Parse(File.ReadLines($"/proc/{host.SpacePid}/net/dev").Select(line => line.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries)).Single(it => it[0] == "eth0")[1], provider: null);
 }

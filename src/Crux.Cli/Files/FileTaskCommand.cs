@@ -56,9 +56,13 @@ internal sealed record FileTaskCommand(string Name, FileAction Action, string Ve
                 moved();
                 first ??= message;
                 foreach (var changed in message.Nodes)
+                {
+                    // A node that finishes at once or fails has not moved the whole file, and must not inflate the rate.
+                    changed.DoneBytes = Math.Max(changed.DoneBytes, latest.GetValueOrDefault(changed.NodeId)?.DoneBytes ?? 0);
                     latest[changed.NodeId] = changed;
-                var doneBytes = latest.Values.Sum(it => it.Outcome.Length > 0 ? first.SizeBytes : it.DoneBytes);
-                progress.Show(Verb, doneBytes, first.SizeBytes * first.NodeCount, $", {latest.Values.Count(it => it.Outcome.Length > 0)}/{first.NodeCount} nodes");
+                }
+                var skippedBytes = latest.Values.Where(it => it.Outcome.Length > 0).Sum(it => first.SizeBytes - it.DoneBytes);
+                progress.Show(Verb, latest.Values.Sum(it => it.DoneBytes), first.SizeBytes == 0 ? 0 : (first.SizeBytes * first.NodeCount) - skippedBytes, $", {latest.Values.Count(it => it.Outcome.Length > 0)}/{first.NodeCount} nodes");
             }
             return new FileTaskJson(checksum, [.. latest.Values.OrderBy(it => it.Name, NaturalOrder.Instance).Select(it => new FileTaskJson.NodeOutcome(it.Name, it.Outcome, it.Problem))]);
         }, cancellationToken);

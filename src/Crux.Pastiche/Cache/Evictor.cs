@@ -41,7 +41,7 @@ internal sealed class Evictor(FileStore store, FileRetention retention, HolderLo
         foreach (var holder in candidate.OtherHolders.DistinctBy(holder => holder.NodeId).Shuffle().Take(MaxAsked))
         {
             var verify = candidate.MinOtherCopies < PasticheLimits.Copies;
-            if (await lookup.ConfirmAsync(holder, candidate.File.Sum, verify, cancellationToken) && ++confirmed == candidate.MinOtherCopies)
+            if (await lookup.ConfirmAsync(holder, candidate.File.Sum, verify, store.MarksOf(candidate.File.Sum) & FileMarks.Standalone, cancellationToken) && ++confirmed == candidate.MinOtherCopies)
                 return true;
         }
         return false;

@@ -15,9 +15,9 @@ internal sealed class HolderLookup(HolderTable table, InventoryDriver inventory,
 
     /// <summary>Whether a node says that it has a copy and is not evicting it.</summary>
     /// <param name="verify">The node reads its copy first.</param>
-    public async Task<bool> ConfirmAsync(Holder holder, Checksum sum, bool verify, CancellationToken cancellationToken)
+    public async Task<bool> ConfirmAsync(Holder holder, Checksum sum, bool verify, FileMarks marks, CancellationToken cancellationToken)
     {
-        var request = new ConfirmRequest { Checksum = sum.ToString(), Verify = verify };
+        var request = new ConfirmRequest { Checksum = sum.ToString(), Verify = verify, Marks = (uint)marks };
         return await network.TryCallAsync(holder, verify ? VerifyLimit : AnswerLimit, (peer, options) => peer.ConfirmAsync(request, options), cancellationToken) is { Held: true };
     }
 

@@ -4,6 +4,7 @@ using System.Text;
 using Crux.Listening;
 using Crux.Node;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -48,7 +49,7 @@ internal sealed class S3Listener : IDisposable
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "crux" });
         builder.WebHost.UseKestrelCore().ConfigureKestrel(Configure);
-        builder.Services.AddSingleton<IHostLifetime, NoSignals>()
+        builder.Services.AddSingleton<IHostLifetime, NoSignals>().AddSingleton<IMemoryPoolFactory<byte>, LargeBlockPool>()
             .Configure<SocketTransportOptions>(sockets => sockets.CreateBoundListenSocket = _ => _socket)
             .Configure<HostOptions>(host => host.ShutdownTimeout = GrpcHost.DrainLimit);
         var app = builder.Build();

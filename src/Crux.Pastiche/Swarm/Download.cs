@@ -117,7 +117,7 @@ internal sealed class Download : IDisposable
         {
             _node.BadSenders.Add(holder.Name, _sum);
             // The likely cause is a damaged copy, which its holder deletes when it has verified it. The call outlasts the download.
-            Task verifying = _node.Lookup.ConfirmAsync(holder, _sum, verify: true, CancellationToken.None);
+            Task verifying = _node.Lookup.ConfirmAsync(holder, _sum, verify: true, FileMarks.None, CancellationToken.None);
             await verifying.WaitAsync(_ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return new("It sent wrong bytes.", IsFinal: true);
         }
@@ -184,7 +184,7 @@ internal sealed class Download : IDisposable
         var source = Locked(() => picker.Add(isNear: member.Rack == _node.Network.Self.Rack));
         try
         {
-            var (state, since, isFresh) = ((PieceState?)first, 0, true);
+            var (state, since, askedAt) = ((PieceState?)first, 0, Now);
             while (state is not null && state.TableId == first.TableId && (state.Complete || state.Session == first.Session))
             {
                 since += state.Pieces.Count;
@@ -196,10 +196,10 @@ internal sealed class Download : IDisposable
                     picker.Learn(source, [.. state.Pieces], state.Complete, state.HasSuggestion ? state.Suggestion : null);
                     return picker.Pick(source, Now);
                 });
-                // The state that came with a piece is as old as that piece's request, so the first poll follows at once.
-                if (piece is null && isFresh)
-                    await Task.Delay(Locked(() => picker.PollPause(source)), _node.Network.Time, end);
-                isFresh = piece is null;
+                if (piece is null && askedAt + Locked(() => picker.PollPause(source)) - Now is { Ticks: > 0 } pause)
+                    await Task.Delay(pause, _node.Network.Time, end);
+                askedAt = Now;
+                end.ThrowIfCancellationRequested();
                 if (piece is not null)
                     state = await PullPieceAsync(holder, member, picker, source, $"?since={since}&piece={piece}", end);
                 else if (!state.Complete)

@@ -15,6 +15,9 @@ internal sealed class NeighbourSearch(Checksum sum, Download download, SwarmCont
     private readonly HashSet<string> _askedToImport = [node.Network.SelfId.ToString()];
     private long _importedAt;
 
+    // False while there is no leader, or it has not heard of the file yet.
+    private bool _isIntroduced;
+
     /// <summary>Returns when the download has no prospect left.</summary>
     public async Task RunAsync(CancellationToken ending)
     {
@@ -33,7 +36,7 @@ internal sealed class NeighbourSearch(Checksum sum, Download download, SwarmCont
                 await Task.Delay(RetryPause, _time, ending);
                 joinedAt = await JoinAsync(ending);
             }
-            else if (_time.GetElapsedTime(joinedAt) > Tracker.RejoinPeriod)
+            else if (_time.GetElapsedTime(joinedAt) > (_isIntroduced ? Tracker.RejoinPeriod : SearchAfter))
             {
                 joinedAt = await JoinAsync(ending);
             }
@@ -44,7 +47,7 @@ internal sealed class NeighbourSearch(Checksum sum, Download download, SwarmCont
 
     private async Task<long> JoinAsync(CancellationToken ending)
     {
-        download.Neighbours.Meet(await node.Tracker.JoinAsync(sum, ending));
+        _isIntroduced = download.Neighbours.Meet(await node.Tracker.JoinAsync(sum, ending));
         return _time.GetTimestamp();
     }
 

@@ -33,7 +33,7 @@ internal sealed class PiecePicker
 
     // How many neighbours have announced each piece. Complete neighbours would add the same to every piece.
     private readonly byte[] _availability;
-    private TimeSpan _meanLatency;
+    private TimeSpan _meanLatency, _meanInterval, _receivedAt;
     private int _firstOpenWord;
 
     public PiecePicker(int count, IEnumerable<int> held, Random random)
@@ -101,12 +101,13 @@ internal sealed class PiecePicker
         var piece = source.Requested!.Value;
         (source.Requested, source.Latency) = (null, now - source.RequestedAt);
         _meanLatency = _meanLatency == TimeSpan.Zero ? source.Latency : _meanLatency + ((source.Latency - _meanLatency) / 16);
+        (_meanInterval, _receivedAt) = (_receivedAt == TimeSpan.Zero ? TimeSpan.Zero : _meanInterval + ((now - _receivedAt - _meanInterval) / 16), now);
         return Hold(piece);
     }
 
-    /// <summary>How long to wait before asking a neighbour that has nothing useful again.</summary>
+    /// <summary>The time between two questions to a neighbour that has nothing useful. All neighbours together get about two for each piece that arrives.</summary>
     public TimeSpan PollPause(PieceSource source) =>
-        TimeSpan.FromTicks(Math.Min(Math.Max(_meanLatency.Ticks / 4, MinPollPause.Ticks * (1 + source.QuietPolls)), MaxPollPause.Ticks));
+        TimeSpan.FromTicks(Math.Min(Math.Max(_meanInterval.Ticks * _sources.Count / 2, MinPollPause.Ticks * (1 + source.QuietPolls)), MaxPollPause.Ticks));
 
     // A shift takes its count modulo 64.
     private static bool Has(ulong[] bits, int piece) => (bits[piece / 64] >> piece & 1) != 0;

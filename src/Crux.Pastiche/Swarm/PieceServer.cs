@@ -105,9 +105,11 @@ internal sealed class PieceServer(FileStore store, Verifier verifier, Fetcher fe
     {
         await StartAsync(context.Response, state, length);
         var writer = context.Response.BodyWriter;
-        for (var sent = 0; sent < length; sent += SliceBytes)
+        // Under a limit the turns are short, so that no neighbour waits long enough to give up.
+        var sliceBytes = rate.IsLimited ? PasticheLimits.ChunkBytes : SliceBytes;
+        for (var sent = 0; sent < length; sent += sliceBytes)
         {
-            var count = Math.Min(SliceBytes, length - sent);
+            var count = Math.Min(sliceBytes, length - sent);
             await rate.WaitAsync(count, context.RequestAborted);
             if (!Disk.TryRead(content, writer.GetSpan(count)[..count], offset + sent))
                 return false;

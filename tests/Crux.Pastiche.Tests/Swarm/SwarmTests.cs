@@ -46,7 +46,7 @@ public sealed class SwarmTests
     {
         await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (node, options) => options.Bandwidth = node == 1 ? "100kB/s" : null);
         await flock.Nodes.StartAsync(3);
-        // At its limit the seed would need more than five minutes.
+        // At its limit the seed would need minutes for the missing halves.
         var content = Content(1, 64 * PieceBytes);
         var sum = await flock.SeedAsync(content, 1);
         foreach (var node in new[] { 2, 3 })
@@ -56,6 +56,8 @@ public sealed class SwarmTests
             File.WriteAllBytes(layout.PartialOf(sum), [.. content.Chunk(PieceBytes).SelectMany((piece, index) => index % 2 == node % 2 ? piece : new byte[PieceBytes])]);
         }
 
+        // The leader introduces neighbours only once it knows of a holder.
+        await UntilAsync(() => Enumerable.Range(1, 3).Any(node => flock.On(node).Parts.Lookup.ReadTable([sum]).Files.Count > 0), "the seed's report");
         await Task.WhenAll(flock.On(2).FetchAsync(sum, Cancel), flock.On(3).FetchAsync(sum, Cancel)).WaitAsync(TimeSpan.FromMinutes(2), Cancel);
 
         Assert.Equal([1, 2, 3], flock.HoldersOf(content));

@@ -1,8 +1,11 @@
 namespace Crux.System.Tests.Lab;
 
-/// <summary>Limits the rate of a lab's links.</summary>
+/// <summary>Limits and measures the links of a lab.</summary>
 internal static class LinkShaping
 {
+    public static long ReceivedBytes(this LabHost host) =>
+        long.Parse(File.ReadLines($"/proc/{host.SpacePid}/net/dev").Select(line => line.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries)).Single(it => it[0] == "eth0")[1], provider: null);
+
     /// <summary>Gives each host's link this rate in both directions, with one queue of 50 ms that knows no priorities.</summary>
     public static async Task ShapeAsync(this NetLab lab, int megabits, CancellationToken cancellationToken)
     {

@@ -45,13 +45,7 @@ internal sealed class ObjectOperations(ObjectIndex index, ObjectWriter writer, P
         if (HttpMethods.IsHead(request.Http.Request.Method))
             return;
         await foreach (var block in pastiche.Reader.ReadAsync(Checksum.Parse(record.Checksum), offset, length, request.Aborted))
-        {
-            await response.StartAsync(request.Aborted);
-            // One large segment. A plain write would cut the block into Kestrel's pages of 4 KiB.
-            block.CopyTo(response.BodyWriter.GetMemory(block.Length));
-            response.BodyWriter.Advance(block.Length);
-            await response.BodyWriter.FlushAsync(request.Aborted);
-        }
+            await response.Body.WriteAsync(block, request.Aborted);
     }
 
     /// <summary>No object has tags, but awscli asks for them before it copies a large one.</summary>
