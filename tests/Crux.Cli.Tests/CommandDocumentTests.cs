@@ -70,7 +70,7 @@ public sealed partial class CommandDocumentTests
     {
         if (root.Subcommands.FirstOrDefault(it => it.Name == words[0]) is not { } command)
             return false;
-        return command.Subcommands.Count == 0 || words.Length == 1 || command.Subcommands.Any(it => it.Name == words[1]);
+        return command.Subcommands.Count == 0 || command.Arguments.Count > 0 || words.Length == 1 || command.Subcommands.Any(it => it.Name == words[1]);
     }
 
     private static RootCommand Root()
