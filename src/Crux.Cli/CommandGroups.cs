@@ -14,7 +14,7 @@ internal static partial class CommandGroups
         ("Inspect programs", ["ps", "logs", "why", "whatif", "lists", "muster", "services", "lookup", "health"]),
         ("Set up and secure a flock", ["secret", "flock", "node", "operator", "trust", "key", "audit"]),
         ("Inspect and troubleshoot a flock", ["status", "doctor", "members", "leader", "boot", "watch", "log"]),
-        ("Store data", ["manifest", "info", "files"]),
+        ("Store data", ["manifest", "info", "files", "s3"]),
         ("Tools", ["sim", "completion"]),
     ];
 

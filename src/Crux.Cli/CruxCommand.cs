@@ -78,6 +78,7 @@ internal static class CruxCommand
             Files.PublishCommand.Create(terminal, options),
             Files.MusterCommand.Create(terminal, options),
             Files.FilesCommand.Create(terminal, options),
+            S3.S3Command.Create(terminal, options),
             SimCommand.Create(terminal, options),
             CompletionCommand.Create(terminal, options),
         };

@@ -13,6 +13,7 @@ public static class BuiltInSystems
         new("manifests", context => new Store.Manifests.ManifestSystem(context)),
         new("pastiche", context => new Pastiche.PasticheSystem(context)),
         new("muster", context => new Muster.MusterSystem(context)),
+        new("s3", context => new Pastiche.S3.S3System(context)),
         new("picket", context => new Picket.PicketSystem(context)),
         new("dean", Dean.DeanSystem.Create),
         new("lists", Proctor.ProctorSystem.Create),
