@@ -1,2 +1,2 @@
-// Each test starts a dozen processes and asserts seconds: one at a time.
-[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]
+// The daemons of a test mostly wait for their timers, so three flocks fit on two cores. './test --long' judges times, and runs one at a time.
+[assembly: Xunit.v3.Parallelization(MaxThreads = 3)]
