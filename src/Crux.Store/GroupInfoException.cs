@@ -7,4 +7,11 @@ public sealed class GroupInfoException(InfoFault fault, string message) : RpcExc
 {
     /// <summary>The kind of failure.</summary>
     public InfoFault Fault { get; } = fault;
+
+    internal static GroupInfoException Compacted(long after, long revision) => new(
+        InfoFault.Compacted, $"Group info does not have the changes after revision {after}; it is at revision {revision}. Run 'crux info list', and watch from its revision.");
+
+    internal static GroupInfoException Unanswered(bool isWrite, bool isUncertain, string problem) => isWrite && isUncertain
+        ? new(InfoFault.Indeterminate, $"The write was not confirmed, and may or may not have happened. {problem}")
+        : new(InfoFault.Unavailable, isWrite ? $"Nothing was written. {problem}" : problem);
 }

@@ -21,6 +21,9 @@ public sealed record GroupInfoOptions
     /// <summary>How many revisions a watch can go back. Default 4,096.</summary>
     public int HistoryRevisions { get; init; } = 4096;
 
+    /// <summary>How often a keeper verifies its log file. Default 1 h.</summary>
+    public TimeSpan VerifyPeriod { get; init; } = TimeSpan.FromHours(1);
+
     /// <summary>A Raft message is closed when it holds this much of entries or of a snapshot.</summary>
     internal int MessageBytes { get; init; } = 1 << 20;
 

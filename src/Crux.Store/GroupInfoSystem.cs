@@ -2,7 +2,11 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Crux.Node.Bootstrap;
 using Crux.Node.Systems;
+using Crux.Services.Operator;
+using Crux.Store.Apps;
 using Crux.Store.Calls;
+using Crux.Store.Etcd;
+using Crux.Store.Recovery;
 using Crux.Store.Wire;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
@@ -29,12 +33,13 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
     /// <summary>A call gives up this long before its caller's deadline, so that the caller gets the reason.</summary>
     private static readonly TimeSpan AnswerMargin = TimeSpan.FromMilliseconds(750);
 
+    private static readonly TimeSpan ExaminationLimit = TimeSpan.FromSeconds(2) + AnswerMargin;
+
     private readonly NodeContext _context;
     private readonly GroupInfoOptions _options;
     private readonly Signal _changed = new(), _sealNews = new();
     private readonly Channel<bool> _calls = Channel.CreateBounded<bool>(MaxCalls);
-    private readonly InfoClient _client;
-    private volatile InfoSession? _session;
+    private volatile IInfoBackend? _backend;
     private int _watches;
 
     /// <summary>Group info with the default timing.</summary>
@@ -44,23 +49,51 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
     }
 
     /// <summary>Group info with other timing.</summary>
-    public GroupInfoSystem(NodeContext context, GroupInfoOptions options) => (_context, _options, _client) = (context, options, new InfoClient(options, context.Clock, _changed));
+    public GroupInfoSystem(NodeContext context, GroupInfoOptions options) =>
+        (_context, _options, Restorer, Feed) = (context, options, new RestoreDriver(this, context), new AppFeed(this, context.Clock));
 
     /// <inheritdoc/>
     public IReadOnlyList<ServiceDescriptor> OperatorServices => [Info.Descriptor];
 
     /// <inheritdoc/>
-    public IEnumerable<string> Warnings => _session?.Warnings ?? [];
+    public IReadOnlyList<ServiceDescriptor> ProcessServices => [Protos.Apps.GroupInfo.Descriptor];
+
+    /// <inheritdoc/>
+    public IEnumerable<string> Warnings => _backend?.Warnings.Select(warning => warning.Text) ?? [];
 
     /// <summary>Null while the flock is unsealed.</summary>
-    internal InfoSession? Session => _session;
+    internal IInfoBackend? Backend => _backend;
+
+    /// <summary>Null also with etcd.</summary>
+    internal InfoSession? Session => _backend as InfoSession;
+
+    internal RestoreDriver Restorer { get; }
+
+    internal AppFeed Feed { get; }
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return _backend is { } backend ? InfoFindings.Of(await GetStatusAsync(DateTime.UtcNow + ExaminationLimit, cancellationToken), backend.Warnings) : [];
+        }
+        catch (GroupInfoException problem)
+        {
+            return problem.Fault == InfoFault.NotCreated ? [] : [InfoFindings.Trouble("info-unavailable", problem.Message)];
+        }
+    }
 
     /// <inheritdoc/>
     public void AddServices(IServiceCollection services) => services.AddSingleton(this).AddGrpc()
         .AddServiceOptions<InfoPeerService>(options => options.MaxReceiveMessageSize = MaxMessageBytes);
 
     /// <inheritdoc/>
-    public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<InfoService>();
+    public void MapOperatorServices(IEndpointRouteBuilder routes)
+    {
+        routes.MapGrpcService<InfoService>();
+        routes.MapGrpcService<AppInfoService>();
+    }
 
     /// <inheritdoc/>
     public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<InfoPeerService>();
@@ -70,20 +103,27 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
     {
         var reporter = new InfoReporter(_context.Loggers.CreateLogger(InfoReporter.Category));
         _ = FollowEventsAsync(_context.Events.WatchAsync(stopping));
-        while (true)
+        _ = Feed.RunAsync(stopping);
+        for (var (uuid, successor) = (default(Id128), default(Birth)); ;)
         {
-            var uuid = await WhenUuidIsNotAsync(0, stopping);
-            using var session = new InfoSession(_context, uuid, _options, reporter, _changed, stopping);
-            _session = session;
+            if (successor is null)
+                uuid = await WhenUuidIsNotAsync(0, stopping);
+            using IInfoBackend backend = _context.Options.Etcd is { } etcd
+                ? new EtcdBackend(_context, uuid, etcd, _changed, stopping)
+                : new InfoSession(_context, uuid, successor, _options, reporter, _changed, stopping);
+            _backend = backend;
             _changed.Raise();
-            var running = session.RunAsync();
-            await Task.WhenAny(running, WhenUuidIsNotAsync(uuid, session.Ended));
-            _session = null;
-            await session.EndAsync();
+            var running = backend.RunAsync();
+            await Task.WhenAny(running, WhenUuidIsNotAsync(uuid, backend.Ended));
+            (successor, _backend) = (Session?.Births.Successor, null);
+            await backend.EndAsync();
             _changed.Raise();
             await running;
             stopping.ThrowIfCancellationRequested();
-            reporter.FlockLeft(uuid);
+            if (successor is null)
+                reporter.FlockLeft(uuid);
+            else
+                reporter.Restored(successor.Generation);
         }
     }
 
@@ -96,7 +136,7 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
     }
 
     /// <inheritdoc/>
-    public Task WhenCreatedAsync(CancellationToken cancellationToken) => WhenBornAsync(cancellationToken);
+    public Task WhenCreatedAsync(CancellationToken cancellationToken) => WhenReadyAsync(cancellationToken);
 
     /// <inheritdoc/>
     public async Task<InfoEntry?> GetAsync(string key, CancellationToken cancellationToken) =>
@@ -133,33 +173,54 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
         var left = (callerDeadline ?? DateTime.MaxValue) - DateTime.UtcNow;
         var limit = left > _options.CallTimeout + AnswerMargin ? _options.CallTimeout : left > 2 * AnswerMargin ? left - AnswerMargin : AnswerMargin;
         var deadline = _context.Clock.Now() + limit;
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(limit);
-        var session = _session;
-        try
+        while (true)
         {
-            if (session?.Births.Birth is null)
+            var backend = await EnterAsync(deadline, cancellationToken);
+            try
             {
-                if (await ReadUuidAsync(patience.Token) is { High: 0, Low: 0 })
-                    throw new GroupInfoException(InfoFault.NotCreated, "Group info does not exist before the flock is sealed. Run 'crux flock seal'.");
-                _sealNews.Raise();
-                session = await WhenBornAsync(patience.Token);
+                return await backend.CallAsync(request, deadline, cancellationToken);
             }
-            await _calls.Writer.WriteAsync(true, patience.Token);
+            catch (GroupInfoException problem) when (problem.Fault == InfoFault.Unavailable && backend is InfoSession { Births.Successor: not null })
+            {
+                // This call is how the node learned of a restore.
+            }
+            finally
+            {
+                _calls.Reader.TryRead(out _);
+            }
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new GroupInfoException(InfoFault.Unavailable, session?.Births.Birth is null
-                ? "The flock is sealed, but this node has not found its group info yet. Try again, or see 'crux status'."
-                : "Too many calls are waiting for group info on this node. See 'crux info status'.");
-        }
+    }
+
+    /// <summary>The leader's view of the store, or what this node knows and why there is no more.</summary>
+    internal async Task<StoreStatus> GetStatusAsync(DateTime callerDeadline, CancellationToken cancellationToken)
+    {
+        StoreStatus answer;
         try
         {
-            return await _client.AskAsync(session, request, deadline, cancellationToken);
+            answer = (await AskAsync(new Request { Status = new() }, cancellationToken, callerDeadline)).Status;
         }
-        finally
+        catch (GroupInfoException problem) when (problem.Fault == InfoFault.Unavailable)
         {
-            _calls.Reader.TryRead(out _);
+            answer = new StoreStatus { Problem = problem.Message };
+        }
+        var status = _backend?.Describe() ?? new StoreStatus();
+        if (answer.Problem.Length == 0)
+            status.Keepers.Clear();
+        status.MergeFrom(answer);
+        status.Warnings.AddRange(Warnings.Union(InfoWarnings.OfSize(status.SizeBytes).Select(warning => warning.Text)).Except([status.Problem]));
+        return status;
+    }
+
+    internal static GroupInfoException NotSealed() => new(InfoFault.NotCreated, "Group info does not exist before the flock is sealed. Run 'crux flock seal'.");
+
+    internal async Task<IInfoBackend> WhenReadyAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var change = _changed.Next;
+            if (FindReady() is { } backend)
+                return backend;
+            await change.WaitAsync(cancellationToken);
         }
     }
 
@@ -169,14 +230,10 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
         try
         {
             Refuse(Interlocked.Increment(ref _watches) > maxWatches ? $"This node already has {maxWatches} watches on group info. End one, or use another node." : null);
-            var session = await WhenBornAsync(cancellationToken);
-            while (true)
-            {
-                var reply = await PollAsync(session, new Request { Changes = new WatchRequest { Prefix = prefix, AfterRevision = after } }, cancellationToken);
-                foreach (var batch in reply.Batches)
-                    yield return batch;
-                after = reply.Revision;
-            }
+            await foreach (var batch in (await WhenReadyAsync(cancellationToken)).FollowAsync(prefix, after, cancellationToken))
+                yield return batch;
+            await WhenReadyAsync(cancellationToken);
+            throw new GroupInfoException(InfoFault.Compacted, "Group info was restored, or the flock was sealed anew or absorbed. Run 'crux info list', and watch from its revision.");
         }
         finally
         {
@@ -192,31 +249,32 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
             throw new GroupInfoException(InfoFault.Refused, problem);
     }
 
-    private async Task<Reply> PollAsync(InfoSession session, Request request, CancellationToken cancellationToken)
-    {
-        while (!session.Ended.IsCancellationRequested)
-        {
-            try
-            {
-                return await _client.AskAsync(session, request, _context.Clock.Now() + _options.CallTimeout, cancellationToken);
-            }
-            catch (GroupInfoException problem) when (problem.Fault == InfoFault.Unavailable)
-            {
-                // A watch waits for as long as the keepers are away.
-            }
-        }
-        await WhenBornAsync(cancellationToken);
-        throw new GroupInfoException(InfoFault.Compacted, "The flock was sealed anew or absorbed, and may have another group info. Run 'crux info list', and watch from its revision.");
-    }
+    private IInfoBackend? FindReady() => _backend is { Absence: null, Ended.IsCancellationRequested: false } backend ? backend : null;
 
-    private async Task<InfoSession> WhenBornAsync(CancellationToken cancellationToken)
+    /// <summary>Waits for the store, and takes one of the places in <see cref="_calls"/>.</summary>
+    private async ValueTask<IInfoBackend> EnterAsync(Instant deadline, CancellationToken cancellationToken)
     {
-        while (true)
+        var backend = FindReady();
+        if (backend is not null && _calls.Writer.TryWrite(true))
+            return backend;
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        patience.CancelAfter(TimeSpan.FromTicks(Math.Max(0, (deadline - _context.Clock.Now()).Ticks)));
+        try
         {
-            var change = _changed.Next;
-            if (_session is { Births.Birth: not null, Ended.IsCancellationRequested: false } session)
-                return session;
-            await change.WaitAsync(cancellationToken);
+            if (backend is null)
+            {
+                if (await ReadUuidAsync(patience.Token) is { High: 0, Low: 0 })
+                    throw NotSealed();
+                _sealNews.Raise();
+                backend = await WhenReadyAsync(patience.Token);
+            }
+            await _calls.Writer.WriteAsync(true, patience.Token);
+            return backend;
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new GroupInfoException(
+                InfoFault.Unavailable, backend is null ? _backend?.Absence ?? InfoWarnings.NotFound : "Too many calls are waiting for group info on this node. See 'crux info status'.");
         }
     }
 

@@ -22,6 +22,18 @@ public static class InfoLimits
     /// <summary>The most that the store holds. At this size only transactions that don't make it larger succeed.</summary>
     public const int MaxStoreBytes = 64 << 20;
 
+    /// <summary>Applications can't make the store larger than this.</summary>
+    public const int MaxStoreBytesForApps = 48 << 20;
+
+    /// <summary>From this size on <c>crux status</c> and <c>crux doctor</c> warn.</summary>
+    public const int WarnAtBytes = 40 << 20;
+
+    /// <summary>The most keepers that an operator can choose.</summary>
+    public const int MaxKeepers = 7;
+
+    /// <summary>Holds the keepers that the operator chose, as a <see cref="Roster"/>.</summary>
+    public const string ChosenKeepersKey = ReservedPrefix + "info/keepers";
+
     /// <summary>Keys that start with this belong to Crux itself.</summary>
     public const string ReservedPrefix = "crux/";
 

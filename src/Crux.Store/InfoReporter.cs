@@ -33,4 +33,10 @@ internal sealed partial class InfoReporter(ILogger logger)
 
     [LoggerMessage(EventId = 6008, Level = LogLevel.Warning, Message = "The flock's uuid is no longer {Uuid}. This node stops using that flock's group info, and keeps its files.")]
     public partial void FlockLeft(Id128 uuid);
+
+    [LoggerMessage(EventId = 6009, Level = LogLevel.Warning, Message = "Group info was restored from a backup. This node now uses generation {Generation}.")]
+    public partial void Restored(long generation);
+
+    [LoggerMessage(EventId = 6010, Level = LogLevel.Warning, Message = "{Path} was rewritten from memory, because {Damage}. Check the disk.")]
+    public partial void LogRepaired(string path, string damage);
 }

@@ -1,6 +1,8 @@
 using Crux.Node.Systems;
+using Crux.Store.Calls;
 using Crux.Store.Discovery;
 using Crux.Store.Keepers;
+using Crux.Store.Recovery;
 using Crux.Store.Storage;
 using Crux.Store.Wire;
 using Google.Protobuf;
@@ -8,8 +10,8 @@ using Grpc.Core;
 
 namespace Crux.Store;
 
-/// <summary>This node's part in the store of one sealed flock. When the flock's uuid changes, a new session starts with other files.</summary>
-internal sealed class InfoSession : IDisposable
+/// <summary>This node's part in the store of one sealed flock. When the flock's uuid changes or a backup is restored, a new session starts with other files.</summary>
+internal sealed class InfoSession : IInfoBackend
 {
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(50), LeaderPause = TimeSpan.FromSeconds(1), IdlePause = TimeSpan.FromSeconds(10);
 
@@ -20,25 +22,32 @@ internal sealed class InfoSession : IDisposable
     private readonly RaftTransport _transport;
     private readonly RosterDriver _roster;
     private readonly BirthDriver _birth;
+    private readonly InfoFiles _files;
+    private readonly InfoClient _client;
     private readonly Instant _startedAt;
     private Instant _searchAt;
     private int _searches;
+    private volatile bool _isRosterChanging = true;
 
-    public InfoSession(NodeContext context, Id128 uuid, GroupInfoOptions options, InfoReporter reporter, Signal changed, CancellationToken stopping)
+    public InfoSession(NodeContext context, Id128 uuid, Birth? successor, GroupInfoOptions options, InfoReporter reporter, Signal changed, CancellationToken stopping)
     {
         (_context, Uuid, _options, _changed, _startedAt) = (context, uuid, options, changed, context.Clock.Now());
         _ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         Ended = _ending.Token;
-        // Two folders, so that a node whose log is wiped still knows that the store exists.
-        Births = new BirthStore(Path.Combine(context.FlockDirectory, "info-birth", $"{uuid}.birth"));
-        var log = new DiskLogFile(Path.Combine(context.FlockDirectory, "info", $"{uuid}.log"));
-        FormerLogs = log.FindOthers();
+        _files = new InfoFiles(context.FlockDirectory, uuid);
+        Births = new BirthStore(_files.BirthPath, successor);
+        var log = _files.LogOf(Births.Birth);
+        if (successor is not null && Births.Save())
+            _files.RetireLogs(log);
+        FormerLogs = _files.FindLogs(ofThisFlock: false);
         Peers = new InfoPeers(context, ByteString.CopyFrom(Convert.FromHexString(uuid.ToString())), Births);
         _transport = new RaftTransport(Peers, Births, changed, Ended);
         Keeper = new KeeperDriver(log, Births, _transport, options, context.Clock, reporter, changed);
         Locator = new Locator(this);
         _roster = new RosterDriver(Keeper, _transport, Peers, options, context.Clock, reporter);
         _birth = new BirthDriver(context, this, reporter);
+        _client = new InfoClient(this, options, context.Clock, changed);
+        Recovery = new KeeperRecovery(this, _files, context.Clock);
     }
 
     public Id128 Uuid { get; }
@@ -56,12 +65,39 @@ internal sealed class InfoSession : IDisposable
 
     public Locator Locator { get; }
 
-    public IEnumerable<string> Warnings => InfoWarnings.Of(this, _transport.IsLost, _birth.VetoedBy, _context.Clock.Now(), _startedAt, _options.WarnAfter);
+    public KeeperRecovery Recovery { get; }
+
+    public string? Absence => Births.Birth is not null ? null
+        : Births.IsInEtcd ? "This flock kept its group info in etcd, and this node has no Crux:Etcd settings. Put them back, or move to the keepers with 'crux info restore FILE'."
+        : InfoWarnings.NotFound;
+
+    public IEnumerable<(string Code, string Text)> Warnings => InfoWarnings.Of(this, _transport.IsLost, _birth.VetoedBy, _context.Clock.Now(), _startedAt, _options.WarnAfter);
+
+    public StoreStatus Describe() => new()
+    {
+        Store = Births.Birth?.Store ?? ByteString.Empty,
+        Generation = Births.Generation,
+        Keepers = { (Births.Roster?.Keepers ?? []).Select(keeper => new KeeperStatus { Keeper = keeper }) },
+    };
+
+    public Task<Reply> CallAsync(Request request, Instant deadline, CancellationToken cancellationToken) => _client.AskAsync(request, deadline, cancellationToken);
+
+    public IAsyncEnumerable<Batch> FollowAsync(string prefix, long after, CancellationToken cancellationToken) => _client.FollowAsync(prefix, after, cancellationToken);
+
+    public Task RestoreAsync(RestoreOrder order, ByteString document, IReadOnlyList<Item> items, CancellationToken cancellationToken) =>
+        Task.Run(() => Learn(new Location { Birth = Recovery.CreateStore(order, document, items) }), cancellationToken);
+
+    /// <summary>This node as the keeper with a replica.</summary>
+    public Keeper AsKeeper(ulong replica)
+    {
+        var facts = _context.Facts;
+        return new Keeper { Replica = replica, Node = ByteString.CopyFrom(facts.Id.ToArray()), Name = facts.Name, Address = facts.Address.ToString(), Rack = facts.Rack };
+    }
 
     /// <summary>Runs until <see cref="EndAsync"/> is called or the node stops.</summary>
     public async Task RunAsync()
     {
-        Task[] loops = [Keeper.RunAsync(Ended), MaintainAsync(), FollowViewAsync()];
+        Task[] loops = [Keeper.RunAsync(Ended), MaintainAsync(), FollowViewAsync(), Recovery.AnnounceAsync()];
         var first = await Task.WhenAny(loops);
         var wasEnded = Ended.IsCancellationRequested;
         await EndAsync();
@@ -74,11 +110,18 @@ internal sealed class InfoSession : IDisposable
 
     public void Learn(Location? location)
     {
-        if (!Births.Learn(location))
-            return;
-        Births.Save();
-        Keeper.Wake();
-        _changed.Raise();
+        if (location?.Birth is { Roster.Keepers.Count: > 0 } birth && Births.IsOlderThan(birth)
+            && RestoreOrders.Verify(birth.Order, _context, Uuid) is { } order && (order.Store, order.Generation) == (birth.Store, birth.Generation))
+        {
+            Births.GiveWay(birth);
+            _ = EndAsync();
+        }
+        else if (Births.Learn(location))
+        {
+            Births.Save();
+            Keeper.Wake();
+            _changed.Raise();
+        }
     }
 
     public Location Locate(Location? known)
@@ -88,14 +131,12 @@ internal sealed class InfoSession : IDisposable
     }
 
     public async Task<Agreement> AgreeAsync(Proposal proposal, CancellationToken cancellationToken) =>
-        Births.Agree(proposal, Births.Birth is null && await Keeper.MayHaveDataAsync(cancellationToken));
+        Births.Agree(proposal, Births.Birth is null && (_files.FindLogs(ofThisFlock: true).Any(log => log != _files.LogOf(null).Path) || await Keeper.MayHaveDataAsync(cancellationToken)));
 
     public async Task<Keeper> EnlistAsync(CancellationToken cancellationToken)
     {
-        var (replica, facts) = (await Keeper.EnlistAsync(cancellationToken), _context.Facts);
-        return replica == 0
-            ? throw new RpcException(new Status(StatusCode.Unavailable, "This node can't write a log."))
-            : new Keeper { Replica = replica, Node = ByteString.CopyFrom(facts.Id.ToArray()), Name = facts.Name, Address = facts.Address.ToString(), Rack = facts.Rack };
+        var replica = await Keeper.EnlistAsync(cancellationToken);
+        return replica == 0 ? throw new RpcException(new Status(StatusCode.Unavailable, "This node can't write a log.")) : AsKeeper(replica);
     }
 
     public Delivered Deliver(NodeId sender, RaftBatch batch)
@@ -104,6 +145,8 @@ internal sealed class InfoSession : IDisposable
             return new Delivered();
         foreach (var message in batch.Messages)
             _transport.Remember(message.From, sender);
+        if (batch.Messages.Any(message => message.Kind == RaftKind.PreVote))
+            _ = Locator.ProbeLeaderAsync();
         Keeper.Post((replica, now) =>
         {
             foreach (var message in batch.Messages.Where(message => replica.Raft.Log.Roster.Keepers.All(it => it.Replica != message.From || InfoPeers.IdOf(it) == sender)))
@@ -122,7 +165,7 @@ internal sealed class InfoSession : IDisposable
         {
             var reply = await Keeper.AskAsync(request, either.Token);
             if (reply.Status is not null)
-                reply.Status = _roster.MarkLost(reply.Status);
+                reply.Status = new StoreStatus(_roster.MarkLost(reply.Status)) { Changing = _isRosterChanging };
             return reply;
         }
         catch (OperationCanceledException)
@@ -162,7 +205,7 @@ internal sealed class InfoSession : IDisposable
     {
         var (own, view, roster) = (Keeper.View, Peers.View, Births.Roster!);
         if (own.Status is not null)
-            return await _roster.StepAsync(Ended) ? TimeSpan.Zero : LeaderPause;
+            return (_isRosterChanging = await _roster.StepAsync(Ended)) ? TimeSpan.Zero : LeaderPause;
         if (own.Leader is not null)
             return IdlePause;
         // A node that is not a keeper asks only when its roster may be out of date, or when others rely on it.

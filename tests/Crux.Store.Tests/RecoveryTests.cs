@@ -16,6 +16,8 @@ public sealed class RecoveryTests
         await using var flock = new SystemsFlock(systems);
         await flock.StartAsync(3);
         await flock.SealAsync();
+        // Otherwise node 3 may be the only voter, and the other two can't elect a leader.
+        await Eventually.HoldsAsync(InfoFlock.Limit, () => flock.Nodes.All(node => node.View.Current.Voters.Length == 3) ? null : "not three voters", Cancel);
         await Task.WhenAll(Enumerable.Range(1, 3).Select(flock.CrashAsync));
         systems.Add(InfoFlock.Entry(InfoFlock.Patient with { ReplaceAfter = TimeSpan.FromHours(1) }));
         await flock.StartAsync(2);

@@ -18,22 +18,21 @@ internal static class InfoCommand
         InfoReadCommands.CreateList(terminal, options),
         InfoReadCommands.CreateWatch(terminal, options),
         InfoStatusCommand.Create(terminal, options),
+        InfoBackupCommands.CreateBackup(terminal, options),
+        InfoBackupCommands.CreateRestore(terminal, options),
+        InfoKeeperCommands.CreateKeepers(terminal, options),
+        InfoKeeperCommands.CreateCheck(terminal, options),
     };
 
     public static Argument<string> KeyArgument() => UnsetVariable.Refuse(new Argument<string>("KEY") { Description = "The key, such as shop/motd" });
 
-    public static Task<Reply> ListAllAsync(this Store.Wire.Info.InfoClient info, string prefix, CallOptions call) => MergeAsync(info.List(new KeyRequest { Key = prefix }, call));
-
-    /// <summary>Reads a reply that comes in parts.</summary>
-    public static async Task<Reply> MergeAsync(AsyncServerStreamingCall<Reply> call)
+    public static async Task<Reply> ListAllAsync(this Store.Wire.Info.InfoClient info, string prefix, CallOptions call)
     {
-        using (call)
-        {
-            var whole = new Reply();
-            await foreach (var part in call.ResponseStream.ReadAllAsync())
-                whole.MergeFrom(part);
-            return whole;
-        }
+        using var parts = info.List(new KeyRequest { Key = prefix }, call);
+        var listing = new Reply();
+        await foreach (var part in parts.ResponseStream.ReadAllAsync(call.CancellationToken))
+            listing.MergeFrom(part);
+        return listing;
     }
 
     /// <exception cref="Failure">The key is not the flock's root key.</exception>
@@ -49,12 +48,16 @@ internal static class InfoCommand
 
     /// <summary>Makes <paramref name="action"/> the command's work, with a connection to the node.</summary>
     public static Command Asking(
-        this Command command, Terminal terminal, GlobalOptions options, Func<CommandRun, Store.Wire.Info.InfoClient, CallOptions, Task<int>> action)
+        this Command command, Terminal terminal, GlobalOptions options, Func<CommandRun, Store.Wire.Info.InfoClient, CallOptions, Task<int>> action) =>
+        command.Connecting(terminal, options, (run, node, stop) => action(run, new(node.Invoker), node.Within(stop)));
+
+    /// <summary>The same, for work that sets its own deadlines.</summary>
+    public static Command Connecting(this Command command, Terminal terminal, GlobalOptions options, Func<CommandRun, NodeConnection, CancellationToken, Task<int>> action)
     {
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync((node, stop) => action(run, new(node.Invoker), node.Within(stop)), token);
+            return run.AskAsync((node, stop) => action(run, node, stop), token);
         });
         return command;
     }

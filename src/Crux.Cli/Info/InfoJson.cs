@@ -9,6 +9,8 @@ namespace Crux.Cli.Info;
 [JsonSerializable(typeof(InfoListJson))]
 [JsonSerializable(typeof(InfoOutcomeJson))]
 [JsonSerializable(typeof(InfoStatusJson))]
+[JsonSerializable(typeof(InfoBackupJson))]
+[JsonSerializable(typeof(InfoCheckJson))]
 [JsonSerializable(typeof(ManifestChangeJson))]
 [JsonSerializable(typeof(ManifestHistoryJson))]
 [JsonSerializable(typeof(ManifestListJson))]

@@ -14,33 +14,37 @@ internal static class InfoStatusCommand
     public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("status", "Shows the store and its keepers. Exit code 1 if it is unavailable.")
     {
         Examples = [("crux info status", "revision, size and keepers"), ("crux info status --json | jq -r .leader", "the node that leads the keepers")],
-    }.Asking(terminal, options, async (run, info, call) =>
+    }.Asking(terminal, options, async (run, info, call) => Show(run, await info.GetStatusAsync(new StatusRequest(), call)));
+
+    public static int Show(CommandRun run, StoreStatus reply)
     {
-        var reply = await info.GetStatusAsync(new StatusRequest(), call);
+        var etcd = reply.Etcd.Length > 0 ? reply.Etcd : null;
         var isUp = reply.Problem.Length == 0;
         long? Known(long figure) => isUp ? figure : null;
         var keepers = reply.Keepers.OrderBy(it => it.Keeper.Name, NaturalOrder.Instance).Select(it => new InfoKeeperJson(
             it.Keeper.Name, Words.Hex(it.Keeper.Node), it.Keeper.Address, it.Keeper.Rack, it.Leads ? "leader" : it.Keeper.Learner ? "learner" : "voter",
             !isUp ? "unknown" : it.Lost ? "lost" : it.SilentMs > AwayAfterMs ? "away" : "up", Known(it.Behind), isUp ? it.SilentMs / 1000.0 : null)).ToList();
         var status = new InfoStatusJson(
-            isUp, Words.Hex(reply.Store), keepers.Find(it => it.Role == "leader")?.Name, Known(reply.Term), Known(reply.Revision), Known(reply.OldestRevision), Known(reply.Keys),
-            Known(reply.SizeBytes), keepers);
+            isUp, Words.Hex(reply.Store), keepers.Find(it => it.Role == "leader")?.Name, etcd is null ? Known(reply.Term) : null, Known(reply.Revision),
+            etcd is null ? Known(reply.OldestRevision) : null, Known(reply.Keys), Known(reply.SizeBytes), keepers, [.. reply.Chosen.Select(it => it.Name).Order(NaturalOrder.Instance)], etcd);
         run.Answer(() => status, screen => Print(status, screen));
         foreach (var warning in reply.Warnings.Prepend(reply.Problem))
             run.Warn(warning.Replace(", then see 'crux info status'", "", StringComparison.Ordinal).Replace(" See 'crux info status'.", "", StringComparison.Ordinal));
         return isUp ? ExitCode.Ok : ExitCode.No;
-    });
+    }
 
     private static void Print(InfoStatusJson status, Terminal terminal)
     {
         if (status.Store.Length > 0)
             terminal.Out.WriteLine($"store     {status.Store}");
-        terminal.Out.WriteLine(status.Available ? $"leader    {status.Leader}, term {status.Term}" : "leader    none reached");
+        terminal.Out.WriteLine(status.Etcd is not null ? $"etcd      {status.Etcd}" : status.Available ? $"leader    {status.Leader}, term {status.Term}" : "leader    none reached");
         if (status.Available)
         {
-            terminal.Out.WriteLine($"revision  {status.Revision}; a watch can start from {status.OldestRevision}");
+            terminal.Out.WriteLine($"revision  {status.Revision}{(status.OldestRevision is { } oldest ? $"; a watch can start from {oldest}" : "")}");
             terminal.Out.WriteLine($"keys      {status.Keys}, using {Words.Bytes((ulong)(status.SizeBytes ?? 0))} of {InfoLimits.MaxStoreBytes >> 20} MiB");
         }
+        if (status.Chosen.Count > 0)
+            terminal.Out.WriteLine($"chosen    {new Cell(string.Join(", ", status.Chosen)).Text}");
         if (status.Keepers.Count == 0)
             return;
         terminal.Out.WriteLine();

@@ -66,22 +66,15 @@ internal static class SecretCommands
         {
             Examples = [("crux secret unlock --operator-key prod.operator", "when 'crux doctor' says secrets-locked")],
         }.Signing(options);
-        command.SetAction((parsed, token) =>
+        return command.Connecting(terminal, options, async (run, node, stop) =>
         {
-            var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync(
-                async (node, stop) =>
-                {
-                    using var root = await InfoCommand.ReadRootKeyAsync(node, parsed.GetValue(options.OperatorKey)!, stop);
-                    var stored = await new Store.Wire.Info.InfoClient(node.Invoker).ListAllAsync(ManifestKeys.Secrets, MusterLookup.Within(node, stop));
-                    var result = await UnlockAsync(node, root, stored.Items, stop);
-                    run.Answer(() => result, screen => screen.Out.WriteLine($"Unlocked {result.Unlocked} of {result.Stored} stored secrets."));
-                    run.Warn(WarningOf(result));
-                    return result.Unlocked == result.Stored ? ExitCode.Ok : ExitCode.No;
-                },
-                token);
+            using var root = await InfoCommand.ReadRootKeyAsync(node, run.Parsed.GetValue(options.OperatorKey)!, stop);
+            var stored = await new Store.Wire.Info.InfoClient(node.Invoker).ListAllAsync(ManifestKeys.Secrets, MusterLookup.Within(node, stop));
+            var result = await UnlockAsync(node, root, stored.Items, stop);
+            run.Answer(() => result, screen => screen.Out.WriteLine($"Unlocked {result.Unlocked} of {result.Stored} stored secrets."));
+            run.Warn(WarningOf(result));
+            return result.Unlocked == result.Stored ? ExitCode.Ok : ExitCode.No;
         });
-        return command;
     }
 
     /// <summary>Recovers the keys of the secrets among <paramref name="items"/>, and gives them to the flock.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Crux.Store.Discovery;
 using Crux.Store.Keepers;
 using Crux.Store.Wire;
@@ -6,7 +7,7 @@ using Grpc.Core;
 namespace Crux.Store.Calls;
 
 /// <summary>Takes a request to the store's leader, and retries through elections.</summary>
-internal sealed class InfoClient(GroupInfoOptions options, MonotonicClock clock, Signal changed)
+internal sealed class InfoClient(InfoSession session, GroupInfoOptions options, MonotonicClock clock, Signal changed)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10), LongestPause = TimeSpan.FromMilliseconds(320);
 
@@ -14,33 +15,31 @@ internal sealed class InfoClient(GroupInfoOptions options, MonotonicClock clock,
     private static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _gate = new();
-    private (Id128 Flock, long Index) _applied;
+    private long _applied;
 
     /// <summary>Returns a reply with the code Ok, or throws <see cref="GroupInfoException"/>.</summary>
-    public async Task<Reply> AskAsync(InfoSession session, Request request, Instant deadline, CancellationToken cancellationToken)
+    public async Task<Reply> AskAsync(Request request, Instant deadline, CancellationToken cancellationToken)
     {
         request = new Request(request) { Flock = session.Peers.Flock, Store = session.Births.Birth!.Store };
         lock (_gate)
-            request.Commit?.AfterIndex = _applied.Flock == session.Uuid ? _applied.Index : 0;
+            request.Commit?.AfterIndex = _applied;
         var (isUncertain, problem) = (false, "No majority of group info's keepers answered. See 'crux info status'.");
         for (var pause = TimeSpan.Zero; clock.Now() < deadline && !session.Ended.IsCancellationRequested;)
         {
             var change = changed.Next;
             if (session.Locator.Leader is null)
-                await SearchAsync(session, deadline, cancellationToken);
-            var reply = await AttemptAsync(session, request, deadline, cancellationToken);
+                await SearchAsync(deadline, cancellationToken);
+            var reply = await AttemptAsync(request, deadline, cancellationToken);
             switch (reply.Code)
             {
                 case ReplyCode.Ok:
                     lock (_gate)
-                        _applied = (session.Uuid, _applied.Flock == session.Uuid ? Math.Max(_applied.Index, reply.Index) : reply.Index);
+                        _applied = Math.Max(_applied, reply.Index);
                     return reply;
                 case ReplyCode.Refused:
                     throw new GroupInfoException(InfoFault.Refused, reply.Problem);
                 case ReplyCode.Compacted:
-                    throw new GroupInfoException(
-                        InfoFault.Compacted,
-                        $"Group info does not have the changes after revision {request.Changes?.AfterRevision}; it is at revision {reply.Revision}. Run 'crux info list', and watch from its revision.");
+                    throw GroupInfoException.Compacted(request.Changes?.AfterRevision ?? 0, reply.Revision);
                 case ReplyCode.Expired when isUncertain:
                     deadline = Instant.Zero;
                     continue;
@@ -59,20 +58,39 @@ internal sealed class InfoClient(GroupInfoOptions options, MonotonicClock clock,
             await Signal.WaitAsync(change, pause < Until(deadline) ? pause : Until(deadline), clock, cancellationToken);
             pause = TimeSpan.FromTicks(Math.Clamp(2 * pause.Ticks, FirstPause.Ticks, LongestPause.Ticks));
         }
-        throw isUncertain
-            ? new GroupInfoException(InfoFault.Indeterminate, $"The write was not confirmed, and may or may not have happened. {problem}")
-            : new GroupInfoException(InfoFault.Unavailable, request.Commit is null ? problem : $"Nothing was written. {problem}");
+        throw GroupInfoException.Unanswered(request.Commit is not null, isUncertain, problem);
+    }
+
+    /// <summary>Polls for changes until the session ends.</summary>
+    public async IAsyncEnumerable<Batch> FollowAsync(string prefix, long after, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        while (!session.Ended.IsCancellationRequested)
+        {
+            Reply reply;
+            try
+            {
+                reply = await AskAsync(new Request { Changes = new WatchRequest { Prefix = prefix, AfterRevision = after } }, clock.Now() + options.CallTimeout, cancellationToken);
+            }
+            catch (GroupInfoException problem) when (problem.Fault == InfoFault.Unavailable)
+            {
+                // A watch waits for as long as the keepers are away.
+                continue;
+            }
+            foreach (var batch in reply.Batches)
+                yield return batch;
+            after = reply.Revision;
+        }
     }
 
     private TimeSpan Until(Instant deadline) => TimeSpan.FromTicks(Math.Max(0, (deadline - clock.Now()).Ticks));
 
-    private async Task SearchAsync(InfoSession session, Instant deadline, CancellationToken cancellationToken)
+    private async Task SearchAsync(Instant deadline, CancellationToken cancellationToken)
     {
         var search = session.Locator.SearchAsync(session.Ended);
         await Signal.WaitAsync(search, Until(deadline), clock, cancellationToken);
     }
 
-    private async Task<Reply> AttemptAsync(InfoSession session, Request request, Instant deadline, CancellationToken cancellationToken)
+    private async Task<Reply> AttemptAsync(Request request, Instant deadline, CancellationToken cancellationToken)
     {
         var left = Until(deadline);
         if (left < ShortestAttempt || session.Locator.Leader is not { } leader || session.Peers.Find(leader) is not { } member)
@@ -96,8 +114,9 @@ internal sealed class InfoClient(GroupInfoOptions options, MonotonicClock clock,
             }
             return await call;
         }
-        catch (RpcException problem) when (problem.Status.DebugException is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError })
+        catch (RpcException problem) when (InfoPeers.IsUnconnected(problem))
         {
+            _ = session.Locator.ProbeLeaderAsync();
             return new Reply { Code = ReplyCode.NotLeader };
         }
         catch (Exception problem) when (problem is RpcException or OperationCanceledException)

@@ -18,9 +18,21 @@ internal sealed class InfoPeerService(GroupInfoSystem system) : InfoPeer.InfoPee
         await ReplyStream.WriteAsync(reply, responseStream, context.CancellationToken);
     }
 
-    public override Task<Location> Locate(LocateRequest request, ServerCallContext context) => Task.FromResult(SessionOf(request.Flock).Locate(request.Known));
+    public override async Task<Location> Locate(LocateRequest request, ServerCallContext context)
+    {
+        var session = SessionOf(request.Flock);
+        var location = session.Locate(request.Known);
+        if (session.Births.Successor is null)
+            return location;
+        // The caller showed a restored store. The answer tells it that this node has left the old one.
+        await system.WhenReadyAsync(context.CancellationToken);
+        return SessionOf(request.Flock).Locate(request.Known);
+    }
 
-    public override Task<Keeper> Enlist(EnlistRequest request, ServerCallContext context) => SessionOf(request.Flock).EnlistAsync(context.CancellationToken);
+    public override Task<Keeper> Enlist(EnlistRequest request, ServerCallContext context) =>
+        SessionOf(request.Flock) is var session && (request.Store.IsEmpty || request.Store == session.Births.Birth?.Store)
+            ? session.EnlistAsync(context.CancellationToken)
+            : throw new RpcException(new Status(StatusCode.Unavailable, "This node uses another store."));
 
     public override Task<Agreement> Agree(Proposal request, ServerCallContext context) => SessionOf(request.Flock).AgreeAsync(request, context.CancellationToken);
 

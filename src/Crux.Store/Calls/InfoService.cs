@@ -1,5 +1,5 @@
+using Crux.Store.Recovery;
 using Crux.Store.Wire;
-using Google.Protobuf;
 using Grpc.Core;
 
 namespace Crux.Store.Calls;
@@ -7,6 +7,10 @@ namespace Crux.Store.Calls;
 /// <summary>Group info's service for <c>crux info</c>.</summary>
 internal sealed class InfoService(GroupInfoSystem system) : Info.InfoBase
 {
+    private KeeperRecovery Keepers => system.Session?.Recovery ?? throw (system.Backend is null
+        ? GroupInfoSystem.NotSealed()
+        : new GroupInfoException(InfoFault.Refused, "Group info is in etcd, so there are no keepers. Use etcd's own tools."));
+
     public override Task<Reply> Get(KeyRequest request, ServerCallContext context) => system.AskAsync(new Request { Get = request.Key }, context.CancellationToken, context.Deadline);
 
     public override async Task List(KeyRequest request, IServerStreamWriter<Reply> responseStream, ServerCallContext context) =>
@@ -25,21 +29,14 @@ internal sealed class InfoService(GroupInfoSystem system) : Info.InfoBase
             await responseStream.WriteAsync(batch, context.CancellationToken);
     }
 
-    public override async Task<StoreStatus> GetStatus(StatusRequest request, ServerCallContext context)
-    {
-        StoreStatus status;
-        try
-        {
-            status = (await system.AskAsync(new Request { Status = request }, context.CancellationToken, context.Deadline)).Status;
-        }
-        catch (GroupInfoException problem) when (problem.Fault == InfoFault.Unavailable)
-        {
-            var known = system.Session?.Births.Roster?.Keepers ?? [];
-            status = new StoreStatus { Problem = problem.Status.Detail };
-            status.Keepers.AddRange(known.Select(keeper => new KeeperStatus { Keeper = keeper }));
-        }
-        status.Store = system.Session?.Births.Birth?.Store ?? ByteString.Empty;
-        status.Warnings.AddRange(system.Warnings);
-        return status;
-    }
+    public override Task<StoreStatus> GetStatus(StatusRequest request, ServerCallContext context) =>
+        request.Local && system.Backend is { } backend ? Task.FromResult(backend.Describe()) : system.GetStatusAsync(context.Deadline, context.CancellationToken);
+
+    public override async Task Salvage(StatusRequest request, IServerStreamWriter<Reply> responseStream, ServerCallContext context) =>
+        await ReplyStream.WriteAsync(await Keepers.SalvageAsync(context.CancellationToken), responseStream, context.CancellationToken);
+
+    public override Task<CheckReply> Check(StatusRequest request, ServerCallContext context) => Keepers.CheckAsync(context.CancellationToken);
+
+    public override async Task<Reply> Restore(IAsyncStreamReader<RestorePart> requestStream, ServerCallContext context) =>
+        new() { Code = ReplyCode.Ok, Succeeded = true, Revision = await system.Restorer.RestoreAsync(requestStream.ReadAllAsync(), context.CancellationToken) };
 }

@@ -14,7 +14,8 @@ internal sealed class BirthStore
     private volatile BirthState _state = new();
     private BirthState _saved;
 
-    public BirthStore(string path)
+    /// <param name="successor">A restored store that takes the place of what the file holds.</param>
+    public BirthStore(string path, Birth? successor = null)
     {
         _path = path;
         try
@@ -32,6 +33,8 @@ internal sealed class BirthStore
             IsDamaged = true;
         }
         _saved = _state;
+        if (successor is not null)
+            _state = new BirthState { Chosen = successor, Roster = successor.Roster };
     }
 
     public string Path => _path;
@@ -40,6 +43,15 @@ internal sealed class BirthStore
     public Birth? Birth => _state.Chosen;
 
     public Roster? Roster => _state.Roster;
+
+    /// <summary>Whether the last store that this node used is in etcd.</summary>
+    public bool IsInEtcd => _state.HasEtcdGeneration;
+
+    /// <summary>The generation of the last store that this node used.</summary>
+    public long Generation => _state.Chosen?.Generation ?? _state.EtcdGeneration;
+
+    /// <summary>The restored store that has replaced this one. From then on this object writes nothing.</summary>
+    public Birth? Successor { get; private set; }
 
     /// <summary>Whether the file was there at the start and could not be read.</summary>
     public bool IsDamaged { get; }
@@ -52,6 +64,29 @@ internal sealed class BirthStore
 
     private static ReadOnlySpan<byte> Magic => "CRUXBIRTH1\n"u8;
 
+    /// <summary>Whether a store replaces the one that this node knows. Of two restores in the same second, the higher id wins.</summary>
+    public bool IsOlderThan(Birth birth) => birth.Generation > Generation
+        || (Birth is { Generation: > 0 } own && birth.Generation == own.Generation && birth.Store.Span.SequenceCompareTo(own.Store.Span) > 0);
+
+    public void GiveWay(Birth successor)
+    {
+        lock (_diskGate)
+            Successor ??= successor;
+    }
+
+    /// <summary>Notes that the store is in etcd, unless this node has used a newer one. <see cref="Save"/> writes it.</summary>
+    public bool TryUseEtcd(long generation)
+    {
+        lock (_gate)
+        {
+            if (generation < Generation || (generation == Generation && Birth is not null))
+                return false;
+            if (!IsInEtcd || generation > Generation)
+                _state = new BirthState { EtcdGeneration = generation };
+            return true;
+        }
+    }
+
     /// <summary>Takes in what another node knows, and returns whether it was news. <see cref="Save"/> writes it.</summary>
     public bool Learn(Location? location)
     {
@@ -59,12 +94,14 @@ internal sealed class BirthStore
             return false;
         lock (_gate)
         {
+            if (IsInEtcd || birth.Generation != Generation)
+                return false;
             var isNew = Birth is null;
             if (isNew)
                 _state = new BirthState { Chosen = birth, Roster = birth.Roster };
             if (Birth!.Store == birth.Store)
                 return Learn(location.Roster) || isNew;
-            HasSeenConflict = true;
+            HasSeenConflict |= Generation == 0;
             return false;
         }
     }
@@ -86,7 +123,7 @@ internal sealed class BirthStore
         BirthState? next;
         lock (_gate)
         {
-            var veto = Birth is null && (IsDamaged || mayHaveData);
+            var veto = Birth is null && (IsDamaged || IsInEtcd || mayHaveData);
             next = veto ? null : BirthRules.Accept(_state, proposal);
             if (next is null)
                 return new Agreement { State = _state, Veto = veto };
@@ -101,6 +138,8 @@ internal sealed class BirthStore
         lock (_diskGate)
         {
             var state = _state;
+            if (Successor is not null)
+                return false;
             if (ReferenceEquals(state, _saved))
                 return true;
             try

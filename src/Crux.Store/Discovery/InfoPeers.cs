@@ -22,6 +22,10 @@ internal sealed class InfoPeers(NodeContext context, ByteString flock, BirthStor
 
     public static NodeId IdOf(Keeper keeper) => keeper.Node.Length == NodeId.SizeBytes ? NodeId.Read(keeper.Node.Span) : default;
 
+    /// <summary>Whether a call failed before anything was sent.</summary>
+    public static bool IsUnconnected(RpcException problem) =>
+        problem.Status.DebugException is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError };
+
     /// <summary>A keeper's node; null if it is not in the view. In a large flock this starts to fetch its key.</summary>
     public Member? Find(Keeper keeper)
     {
@@ -45,7 +49,7 @@ internal sealed class InfoPeers(NodeContext context, ByteString flock, BirthStor
     }
 
     public Task<Keeper> EnlistAsync(Member member, CancellationToken cancellationToken) =>
-        CallAsync(member, (client, call) => client.EnlistAsync(new EnlistRequest { Flock = flock }, call), CallLimit, cancellationToken);
+        CallAsync(member, (client, call) => client.EnlistAsync(new EnlistRequest { Flock = flock, Store = births.Birth?.Store ?? ByteString.Empty }, call), CallLimit, cancellationToken);
 
     public Task<Reply> AskAsync(Member member, Request request, TimeSpan limit, CancellationToken cancellationToken) => GuardAsync(
         member,

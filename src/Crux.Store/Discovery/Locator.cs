@@ -7,7 +7,7 @@ namespace Crux.Store.Discovery;
 internal sealed class Locator(InfoSession session)
 {
     private volatile Keeper? _hint;
-    private int _turn;
+    private int _turn, _probes;
 
     /// <summary>The leader as far as this node knows.</summary>
     public Keeper? Leader => session.Keeper.View.Leader ?? _hint;
@@ -28,6 +28,30 @@ internal sealed class Locator(InfoSession session)
         {
             if (await ExchangeAsync(member, cancellationToken))
                 return;
+        }
+    }
+
+    /// <summary>Starts an election early if this keeper's leader takes no connections, as after a crash of its process.</summary>
+    public async Task ProbeLeaderAsync()
+    {
+        if (session.Keeper.View.Leader is not { } leader || session.Peers.Find(leader) is not { } member || member.Id == session.Peers.View.Self
+            || Interlocked.Exchange(ref _probes, 1) == 1)
+            return;
+        try
+        {
+            await session.Peers.LocateAsync(member, CancellationToken.None);
+        }
+        catch (RpcException problem)
+        {
+            session.Keeper.Post((replica, now) =>
+            {
+                if (InfoPeers.IsUnconnected(problem) && replica.Raft.Leader == leader.Replica)
+                    replica.Raft.SuspectLeader(now);
+            });
+        }
+        finally
+        {
+            Volatile.Write(ref _probes, 0);
         }
     }
 

@@ -1,8 +1,9 @@
+using Crux.Store.Discovery;
 using Crux.Store.Wire;
 
 namespace Crux.Store.Keepers;
 
-/// <summary>Decides which nodes keep the store: 1, 3 or 5, spread over racks.</summary>
+/// <summary>Decides which nodes keep the store: 1, 3 or 5, spread over racks, unless the operator has chosen them.</summary>
 internal static class KeeperChoice
 {
     /// <summary>A learner that lacks at most this many entries has caught up.</summary>
@@ -26,31 +27,53 @@ internal static class KeeperChoice
     /// <param name="candidates">Nodes that could get a new replica.</param>
     public static RosterStep? Next(IReadOnlyList<KeeperStatus> keepers, IReadOnlyList<Member> candidates, GroupInfoOptions options)
     {
-        bool IsGone(KeeperStatus it) => it.Lost || it.SilentMs > options.ReplaceAfter.TotalMilliseconds;
-        bool IsReady(KeeperStatus it) => !it.Lost && it.SilentMs < options.ElectionTimeout.TotalMilliseconds && it.Behind <= CaughtUpEntries;
+        var (isGone, isReady) = TestsOf(options);
 
         var voters = keepers.Where(it => !it.Keeper.Learner).ToList();
         var learners = keepers.Where(it => it.Keeper.Learner).ToList();
-        var staying = voters.Where(it => !IsGone(it)).ToList();
-        if (learners.Find(IsGone) is { } goneLearner)
+        var staying = voters.Where(it => !isGone(it)).ToList();
+        if (learners.Find(isGone) is { } goneLearner)
             return new(Remove: goneLearner.Keeper);
         // Three voters never shrink: two tolerate no failure either, and the third may come back.
         var target = Math.Max(CountFor(staying.Count + learners.Count + candidates.Count), voters.Count > 1 ? 3 : 1);
         var racks = staying.Select(it => it.Keeper.Rack).ToList();
-        if (voters.Count > target && voters.Find(IsGone) is { } gone)
+        if (voters.Count > target && voters.Find(isGone) is { } gone)
             return new(Remove: gone.Keeper);
         if (voters.Count > target)
-            return voters.TrueForAll(IsReady) ? new(Remove: voters.MaxBy(it => (racks.Count(rack => rack == it.Keeper.Rack), !it.Leads))!.Keeper) : null;
+            return voters.TrueForAll(isReady) ? new(Remove: voters.MaxBy(it => (racks.Count(rack => rack == it.Keeper.Rack), !it.Leads))!.Keeper) : null;
 
         bool Improves(string rack) => racks.Count(it => it == rack) + 1 < racks.CountBy(it => it).Max(count => count.Value);
         var best = Spread(racks.Concat(learners.Select(it => it.Keeper.Rack)), candidates).FirstOrDefault();
-        if (best is not null && (staying.Count + learners.Count < target || (learners.Count == 0 && voters.TrueForAll(IsReady) && Improves(best.Rack))))
+        if (best is not null && (staying.Count + learners.Count < target || (learners.Count == 0 && voters.TrueForAll(isReady) && Improves(best.Rack))))
             return new(Add: best);
         if (learners.Count == 0)
             return null;
         if (staying.Count >= target && !Improves(learners[0].Keeper.Rack))
             return new(Remove: learners[0].Keeper);
         // Two voters are worse than one, so a single voter waits until both learners are ready.
-        return learners.Count(IsReady) >= (voters.Count == 1 ? 2 : 1) ? new(Promote: learners.Find(IsReady)!.Keeper) : null;
+        return learners.FindAll(isReady).Count >= (voters.Count == 1 ? 2 : 1) ? new(Promote: learners.Find(isReady)!.Keeper) : null;
     }
+
+    /// <summary>The next change towards the nodes that the operator chose. Another node stands in for one that is gone, until it returns.</summary>
+    public static RosterStep? Toward(IReadOnlySet<NodeId> chosen, IReadOnlyList<KeeperStatus> keepers, IReadOnlyList<Member> candidates, GroupInfoOptions options)
+    {
+        var (isGone, isReady) = TestsOf(options);
+        bool IsChosen(KeeperStatus it) => chosen.Contains(InfoPeers.IdOf(it.Keeper));
+
+        var voters = keepers.Where(it => !it.Keeper.Learner).ToList();
+        var staying = voters.FindAll(it => !isGone(it));
+        if (keepers.FirstOrDefault(it => it.Keeper.Learner) is { } learner)
+            return isGone(learner) || (!IsChosen(learner) && staying.Count >= chosen.Count) ? new(Remove: learner.Keeper) : isReady(learner) ? new(Promote: learner.Keeper) : null;
+        if (candidates.FirstOrDefault(member => chosen.Contains(member.Id)) is { } wanted)
+            return new(Add: wanted);
+        if (voters.Count <= chosen.Count)
+            return staying.Count < chosen.Count && Spread(staying.Select(it => it.Keeper.Rack), candidates).FirstOrDefault() is { } standIn ? new(Add: standIn) : null;
+        var surplus = voters.MinBy(it => (!isGone(it), IsChosen(it), isReady(it), it.Leads))!;
+        // The voters that remain must have a majority that answers.
+        return 2 * voters.Count(it => !ReferenceEquals(it, surplus) && isReady(it)) > voters.Count - 1 ? new(Remove: surplus.Keeper) : null;
+    }
+
+    private static (Predicate<KeeperStatus> Gone, Predicate<KeeperStatus> Ready) TestsOf(GroupInfoOptions options) => (
+        it => it.Lost || it.SilentMs > options.ReplaceAfter.TotalMilliseconds,
+        it => !it.Lost && it.SilentMs < options.ElectionTimeout.TotalMilliseconds && it.Behind <= CaughtUpEntries);
 }

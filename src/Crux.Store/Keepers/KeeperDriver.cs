@@ -17,7 +17,7 @@ internal sealed class KeeperDriver(
     /// <summary>After a disk failure the replica stays down until this much can be written: more than one Raft message.</summary>
     private const int RecoveryBytes = 4 << 20;
 
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1), CompactionPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1), CompactionPause = TimeSpan.FromMinutes(1), RepairWarningTime = TimeSpan.FromDays(1);
 
     private readonly BlockingCollection<Action> _inbox = new(MaxInputs);
     private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -28,6 +28,8 @@ internal sealed class KeeperDriver(
     private string? _problem;
     private bool _writeFailed;
     private Instant _retryAt, _compactAt, _ledAt;
+    private Instant _verifiedAt = clock.Now();
+    private (string? Warning, Instant Until) _repair;
 
     public KeeperView View => _view;
 
@@ -63,6 +65,8 @@ internal sealed class KeeperDriver(
         {
             if (_replica is null)
                 reply.SetResult(refusal);
+            else if (request.Inspect is { Verify: true })
+                reply.SetResult(new Reply { Code = ReplyCode.Ok, Problem = Verify(_replica) ?? "" });
             else
                 _replica.Ask(clock.Now(), request, reply.SetResult);
         }
@@ -205,6 +209,8 @@ internal sealed class KeeperDriver(
         if (_replica is not { } replica)
             return;
         var now = clock.Now();
+        if (now - _verifiedAt >= options.VerifyPeriod)
+            Verify(replica);
         var compacts = replica.NeedsCompaction && now >= _compactAt;
         if (compacts)
         {
@@ -220,6 +226,17 @@ internal sealed class KeeperDriver(
             changed.Raise();
     }
 
+    private string? Verify(Replica replica)
+    {
+        _verifiedAt = clock.Now();
+        file.Evict();
+        if (replica.Repair() is not { } damage)
+            return null;
+        reporter.LogRepaired(file.Path, damage);
+        _repair = ($"This node's log of group info was repaired, because {damage}. Check the disk, or move the keeper with 'crux info keepers'.", _verifiedAt + RepairWarningTime);
+        return damage;
+    }
+
     private void Publish()
     {
         var (before, now) = (_view, clock.Now());
@@ -227,7 +244,8 @@ internal sealed class KeeperDriver(
             _ledAt = now;
         var status = _replica is { Raft.IsEstablished: true } ? _replica.Describe(now) : null;
         var full = _replica?.SpaceProblem is { } space ? $"Group info has no room on this node's disk: {space.TrimEnd('.')}. Free space, then see 'crux info status'." : null;
-        _view = new KeeperView(_id, _replica?.Raft.Log.Roster, _replica?.Leader, status, _problem ?? full) { LedAt = _ledAt };
+        var problem = _problem ?? full ?? (now < _repair.Until ? _repair.Warning : null);
+        _view = new KeeperView(_id, _replica?.Raft.Log.Roster, _replica?.Leader, status, problem) { LedAt = _ledAt, SizeBytes = _replica?.State.SizeBytes ?? 0 };
         if (before.Status is null && status is not null)
             reporter.Leading(status.Term);
         if ((before.Status is null) != (status is null) || before.Leader?.Replica != _view.Leader?.Replica)

@@ -11,4 +11,7 @@ internal sealed record KeeperView(ulong? Replica, Roster? Roster = null, Keeper?
 {
     /// <summary>When a leader was last heard, or the log was opened or offered to one.</summary>
     public Instant LedAt { get; init; }
+
+    /// <summary>The size of the store, as far as this replica has applied it.</summary>
+    public long SizeBytes { get; init; }
 }

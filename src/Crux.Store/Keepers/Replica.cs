@@ -56,7 +56,9 @@ internal sealed class Replica
     public void Ask(Instant now, Request request, Action<Reply> answer)
     {
         DropStaleRequests();
-        if (Raft.Role != RaftRole.Leader || Math.Max(_writes.Count, Math.Max(_reads.Count, _polls.Count)) >= MaxWaiting)
+        if (request.Inspect is { } inspection)
+            answer(Inspect(inspection));
+        else if (Raft.Role != RaftRole.Leader || Math.Max(_writes.Count, Math.Max(_reads.Count, _polls.Count)) >= MaxWaiting)
             answer(Redirect(ReplyCode.NotLeader));
         else if (request.Commit is { } command)
             Propose(now, command, answer);
@@ -72,6 +74,16 @@ internal sealed class Replica
         var log = Raft.Log;
         if (Applied > log.Snapshot.Index)
             log.Compact(new Snapshot { Index = Applied, Term = log.TermAt(Applied), Roster = log.RosterAt(Applied), Data = State.ToImage() }, _options.MessageBytes / 2);
+    }
+
+    /// <summary>Verifies the log file, and rewrites a damaged one from memory. Returns the damage; null if there was none.</summary>
+    /// <exception cref="IOException">As for <see cref="Flush"/>.</exception>
+    public string? Repair()
+    {
+        var damage = _store.FindDamage();
+        if (damage is not null)
+            _store.Save(Raft.Log.TakeAll());
+        return damage;
     }
 
     /// <summary>Writes the log, applies what is committed, answers requests, and returns the messages to send.</summary>
@@ -112,6 +124,7 @@ internal sealed class Replica
         OldestRevision = State.History.Floor,
         Keys = State.Count,
         SizeBytes = State.SizeBytes,
+        Chosen = { (State.Get(InfoLimits.ChosenKeepersKey) is { } choice ? Roster.Parser.TryParse(choice.Value.Span)?.Keepers.Take(InfoLimits.MaxKeepers) : null) ?? [] },
         Keepers =
         {
             Raft.Log.Roster.Keepers.Select(keeper => Raft.Replication!.Find(keeper.Replica) is { } follower
@@ -128,6 +141,28 @@ internal sealed class Replica
         {
             Raft.Transfer(now, best.Keeper.Replica);
         }
+    }
+
+    private static string FullProblem(Command command) => command.ByApplication
+        ? $"Group info is full for applications, which can fill it up to {InfoLimits.MaxStoreBytesForApps >> 20} MiB. Delete keys; see 'crux info list'."
+        : $"Group info is full: it holds at most {InfoLimits.MaxStoreBytes >> 20} MiB. Delete keys with 'crux info delete'.";
+
+    private Reply Inspect(InspectRequest request)
+    {
+        var log = Raft.Log;
+        var reply = new Reply { Code = ReplyCode.Ok, Index = log.LastIndex, LogTerm = log.LastTerm };
+        if (!request.Items)
+            return reply;
+        // All entries count: without a leader nobody knows which of the last ones were acknowledged.
+        var state = new InfoState(log.Snapshot.Data, historyRevisions: 0);
+        for (var index = log.Snapshot.Index + 1; index <= log.LastIndex; index++)
+        {
+            if (log[index].Command is { } command)
+                state.Apply(index, command);
+        }
+        reply.Revision = state.Revision;
+        reply.Items.AddRange(state.List(""));
+        return reply;
     }
 
     private Reply Redirect(ReplyCode code) => new() { Code = code, Leader = Leader };
@@ -187,7 +222,7 @@ internal sealed class Replica
             if (!_writes.TryPeek(out var write) || write.Index != Applied)
                 continue;
             _uncommittedBytes -= _writes.Dequeue().Bytes;
-            var problem = receipt.Code == ReplyCode.Refused ? $"Group info is full: it holds at most {InfoLimits.MaxStoreBytes >> 20} MiB. Delete keys with 'crux info delete'." : "";
+            var problem = receipt.Code == ReplyCode.Refused ? FullProblem(command) : "";
             write.Answer(new Reply { Code = receipt.Code, Problem = problem, Succeeded = receipt.Succeeded, Revision = receipt.Revision, Index = Applied });
         }
     }

@@ -29,7 +29,9 @@ internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport,
         if (keeper.View is not { Status: { } status, Roster: { } roster })
             return false;
         var keepers = MarkLost(status).Keepers;
-        var step = KeeperChoice.Next(keepers, Candidates(keepers), options);
+        // Find starts to fetch a chosen node's key in a large flock.
+        var chosen = status.Chosen.Select(it => peers.Find(it)?.Id ?? InfoPeers.IdOf(it)).ToHashSet();
+        var step = chosen.Count > 0 ? KeeperChoice.Toward(chosen, keepers, Candidates(keepers), options) : KeeperChoice.Next(keepers, Candidates(keepers), options);
         if (step?.Add is not null)
         {
             var probed = KeeperChoice.Spread(keepers.Select(it => it.Keeper.Rack), Candidates(keepers)).Take(MaxProbes).Prepend(step.Add).Distinct().ToList();

@@ -87,6 +87,13 @@ internal sealed class RaftLog
         (BaseIndex, _baseTerm, Snapshot, HasNewSnapshot) = (snapshot.Index, snapshot.Term, snapshot, true);
     }
 
+    /// <summary>The whole log as one record, which replaces the file.</summary>
+    public LogRecord TakeAll()
+    {
+        HasNewSnapshot = true;
+        return TakeUnsaved()!;
+    }
+
     /// <summary>What must go to disk before any message leaves; null if nothing changed.</summary>
     public LogRecord? TakeUnsaved()
     {

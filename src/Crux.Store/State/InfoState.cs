@@ -55,7 +55,7 @@ internal sealed class InfoState
             return new Receipt { Code = ReplyCode.Expired };
         var holds = command.Conditions.All(condition => (Get(condition.Key)?.Revision ?? 0) == condition.Revision);
         var growth = command.Writes.Sum(write => (write.HasValue ? SizeOf(write.Key, write.Value) : 0) - (Get(write.Key) is { } old ? SizeOf(old.Key, old.Value) : 0));
-        var isFull = holds && growth > 0 && SizeBytes + growth > InfoLimits.MaxStoreBytes;
+        var isFull = holds && growth > 0 && SizeBytes + growth > (command.ByApplication ? InfoLimits.MaxStoreBytesForApps : InfoLimits.MaxStoreBytes);
         if (holds && !isFull && command.Writes.Count > 0)
         {
             Revision++;
@@ -71,7 +71,7 @@ internal sealed class InfoState
 
     public ByteString ToImage() => new StateImage { Revision = Revision, ForgottenIndex = _forgottenIndex, Items = { List("") }, Receipts = { _receiptOrder } }.ToByteString();
 
-    private static long SizeOf(string key, ByteString value) => KeyOverheadBytes + Encoding.UTF8.GetByteCount(key) + value.Length;
+    public static long SizeOf(string key, ByteString value) => KeyOverheadBytes + Encoding.UTF8.GetByteCount(key) + value.Length;
 
     private void Change(Write write)
     {

@@ -1,13 +1,26 @@
+using System.Runtime.InteropServices;
 using Crux.Node.Security;
+using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Store.Storage;
 
 /// <summary>A log file on disk.</summary>
 internal sealed class DiskLogFile(string path) : ILogFile
 {
+    private const int DontNeed = 4;
+
     public string Path => path;
 
     public byte[]? Read() => DurableFile.IsThere(path) ? File.ReadAllBytes(path) : null;
+
+    /// <summary>Drops the file from the page cache, so that the next read tests the disk.</summary>
+    public void Evict()
+    {
+        if (!File.Exists(path))
+            return;
+        using var file = File.OpenHandle(path, share: FileShare.ReadWrite);
+        _ = Advise(file, 0, 0, DontNeed);
+    }
 
     // Opened for each write, so that a keeper whose file was deleted stops acknowledging entries at once.
     public void Write(long offset, ReadOnlySpan<byte> bytes)
@@ -24,19 +37,6 @@ internal sealed class DiskLogFile(string path) : ILogFile
         DurableFile.Replace(path, content);
     }
 
-    /// <summary>The other logs in this one's folder; none if the folder can't be read.</summary>
-    public string[] FindOthers()
-    {
-        try
-        {
-            return [.. Directory.GetFiles(System.IO.Path.GetDirectoryName(path)!, "*.log").Where(other => other != path)];
-        }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
-        {
-            return [];
-        }
-    }
-
     /// <summary>Keeps a damaged file for inspection, and returns its new path.</summary>
     public string SetAside()
     {
@@ -44,4 +44,7 @@ internal sealed class DiskLogFile(string path) : ILogFile
         File.Move(path, target, overwrite: true);
         return target;
     }
+
+    [DllImport("libc", EntryPoint = "posix_fadvise")]
+    private static extern int Advise(SafeFileHandle file, nint offset, nint length, int advice);
 }

@@ -32,8 +32,9 @@ internal sealed class LogStore
 
     private static ReadOnlySpan<byte> Magic => "CRUXINFO"u8;
 
-    /// <summary>Writes an empty log.</summary>
-    public static void Create(ILogFile file, ulong replica) => new LogStore(file, replica, RecordCodec.HeadBytes).Save(new LogRecord { Snapshot = new Snapshot() });
+    /// <summary>Writes a log that is empty, or starts with a snapshot.</summary>
+    public static void Create(ILogFile file, ulong replica, Snapshot? snapshot = null) =>
+        new LogStore(file, replica, RecordCodec.HeadBytes).Save(new LogRecord { Term = snapshot?.Term ?? 0, Snapshot = snapshot ?? new Snapshot() });
 
     /// <summary>Reads the log as one record; null if there is no file.</summary>
     /// <param name="growthBytes">The file grows by this much more than is needed.</param>
@@ -43,7 +44,7 @@ internal sealed class LogStore
     {
         if (file.Read() is not { } bytes)
             return null;
-        if (bytes.Length < HeaderBytes || !bytes.AsSpan().StartsWith(Magic) || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(20)) != RecordCodec.Crc(bytes.AsSpan(0, 20)))
+        if (!HasHeader(bytes))
             throw new InvalidDataException("its header is damaged");
         if (BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(8)) is var version and not Version)
             throw new IOException($"The log has format {version}, and this fulcrum reads format {Version}. Upgrade fulcrum.");
@@ -82,6 +83,29 @@ internal sealed class LogStore
         _file.Replace(content);
         (BaseBytes, _end, _length) = (first.Length, HeaderBytes + first.Length, content.Length);
     }
+
+    /// <summary>Reads the file again, and says how it differs from what was written; null if it is intact. Here a bad last record is damage too.</summary>
+    public string? FindDamage()
+    {
+        byte[]? bytes;
+        try
+        {
+            bytes = _file.Read();
+        }
+        catch (IOException problem)
+        {
+            return $"it could not be read ({problem.Message.TrimEnd('.')})";
+        }
+        if (bytes is null || bytes.Length < _length)
+            return "it was deleted or cut short";
+        var end = HeaderBytes;
+        while (end < _end && RecordCodec.TryRead(bytes.AsSpan(end), Salt(end), out var payload))
+            end += RecordCodec.HeadBytes + payload.Length;
+        return !HasHeader(bytes) ? "its header was damaged" : end != _end ? $"the record at byte {end} was damaged" : null;
+    }
+
+    private static bool HasHeader(ReadOnlySpan<byte> bytes) =>
+        bytes.Length >= HeaderBytes && bytes.StartsWith(Magic) && BinaryPrimitives.ReadUInt32LittleEndian(bytes[20..]) == RecordCodec.Crc(bytes[..20]);
 
     private ulong Salt(long offset) => Replica + (ulong)offset;
 

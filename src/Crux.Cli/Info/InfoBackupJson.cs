@@ -1,0 +1,4 @@
+namespace Crux.Cli.Info;
+
+/// <summary>The answer of <c>crux info backup</c> and <c>restore</c>.</summary>
+internal sealed record InfoBackupJson(string File, string TakenAt, int Keys, long Revision);

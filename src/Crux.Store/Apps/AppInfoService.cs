@@ -1,0 +1,114 @@
+using Crux.Node.Systems;
+using Crux.Protos.Apps;
+using Crux.Services;
+using Crux.Services.Trust;
+using Crux.Store.Wire;
+using Grpc.Core;
+
+namespace Crux.Store.Apps;
+
+/// <summary>Group info for local applications: each within its own prefix, and under the trust rules.</summary>
+internal sealed class AppInfoService(GroupInfoSystem system, NodeContext node, ILocalNames names, RuleBoard rules, CallLog log) : GroupInfo.GroupInfoBase
+{
+    /// <summary>This service's name in the rules.</summary>
+    private const string Target = "group-info";
+
+    public override Task<Pairs> Get(ReadRequest request, ServerCallContext context) => ReadAsync(Admit(request.Name, context), request.Key, isList: false, context);
+
+    public override Task<Pairs> List(ReadRequest request, ServerCallContext context) => ReadAsync(Admit(request.Name, context), request.Key, isList: true, context);
+
+    public override Task<WriteReply> Put(WriteRequest request, ServerCallContext context) => WriteAsync(request, new Write { Value = request.Value }, context);
+
+    public override Task<WriteReply> Delete(WriteRequest request, ServerCallContext context) => WriteAsync(request, new Write(), context);
+
+    public override async Task Watch(ReadRequest request, IServerStreamWriter<Pairs> responseStream, ServerCallContext context)
+    {
+        var root = Admit(request.Name, context);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
+        var judging = JudgeAgainAsync();
+        try
+        {
+            await foreach (var update in system.Feed.WatchAsync(root, request.Key, end.Token))
+                await responseStream.WriteAsync(update, context.CancellationToken);
+        }
+        catch (GroupInfoException problem)
+        {
+            throw Translate(problem);
+        }
+        catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
+        {
+            await judging;
+        }
+        finally
+        {
+            await end.CancelAsync();
+            await judging.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async Task JudgeAgainAsync()
+        {
+            try
+            {
+                await foreach (var current in rules.WatchAsync(end.Token))
+                    Judge(new AppCaller(request.Name), context.Method, current, isNew: false);
+            }
+            finally
+            {
+                await end.CancelAsync();
+            }
+        }
+    }
+
+    private static RpcException Translate(GroupInfoException problem) => new(new Status(
+        problem.Fault switch { InfoFault.Refused => StatusCode.InvalidArgument, InfoFault.Indeterminate => StatusCode.Unknown, _ => StatusCode.Unavailable }, problem.Message));
+
+    /// <summary>Returns the prefix of the caller's keys.</summary>
+    private string Admit(string name, ServerCallContext context)
+    {
+        var caller = AppCaller.Of(name, names, context);
+        Judge(caller, context.Method, rules.Current, isNew: true);
+        return $"{AppFeed.Prefix}{caller.App}/";
+    }
+
+    private void Judge(AppCaller caller, string method, RulesInForce current, bool isNew)
+    {
+        if (current.IsBlind)
+            throw new RpcException(new Status(StatusCode.Unavailable, "This node has not received the trust rules yet."));
+        var group = node.Facts.Group;
+        var verdict = new RuleTable(current.Set.ModeOf(group, Target, null), current.Set.About(group, Target, null)).For(group, caller.Name).Judge(method);
+        if (isNew && verdict.IsNews)
+            log.Add(new(group, caller.Name), new(group, Target), method, verdict.Ground == TrustGround.Denied, verdict.IsPermitted, 1);
+        var problem = verdict.IsPermitted ? caller.FindBan(current, node.Facts.Id)
+            : verdict.Ground == TrustGround.Denied ? $"A rule denies {caller.Name} this call to group info. See 'crux trust rules'."
+            : $"No rule allows {caller.Name} this call to group info. Run 'crux trust allow {caller.App} {Target}'.";
+        if (problem is not null)
+            throw new RpcException(new Status(StatusCode.PermissionDenied, problem));
+    }
+
+    private async Task<Pairs> ReadAsync(string root, string key, bool isList, ServerCallContext context) =>
+        AppFeed.SnapshotOf(await AskAsync(isList ? new Request { List = root + key } : new Request { Get = root + key }, context), root);
+
+    private async Task<WriteReply> WriteAsync(WriteRequest request, Write write, ServerCallContext context)
+    {
+        var root = Admit(request.Name, context);
+        // An empty key stays empty, and is refused as such.
+        write.Key = request.Key.Length == 0 ? "" : root + request.Key;
+        var command = new Command { Writes = { write }, ByApplication = true };
+        if (request.HasIfRevision)
+            command.Conditions.Add(new Condition { Key = write.Key, Revision = request.IfRevision });
+        var reply = await AskAsync(new Request { Commit = command }, context);
+        return new WriteReply { Succeeded = reply.Succeeded, Revision = reply.Revision };
+    }
+
+    private async Task<Reply> AskAsync(Request request, ServerCallContext context)
+    {
+        try
+        {
+            return await system.AskAsync(request, context.CancellationToken, context.Deadline);
+        }
+        catch (GroupInfoException problem)
+        {
+            throw Translate(problem);
+        }
+    }
+}

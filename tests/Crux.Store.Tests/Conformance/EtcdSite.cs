@@ -1,0 +1,17 @@
+using Crux.Node.Systems;
+
+namespace Crux.Store.Tests.Conformance;
+
+/// <summary>The same flock with its group info in etcd.</summary>
+public sealed class EtcdSite : KeeperSite
+{
+    internal EtcdServer Etcd { get; } = new();
+
+    protected override EtcdOptions EtcdOptions => Etcd.Options;
+
+    public override ValueTask DisposeAsync()
+    {
+        Etcd.Dispose();
+        return base.DisposeAsync();
+    }
+}
