@@ -23,7 +23,7 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
     public const int MaxWatches = 24;
 
     /// <summary>Other calls at once from one node; more wait.</summary>
-    private const int MaxCalls = 16;
+    private const int MaxCalls = 32;
 
     private const int MaxMessageBytes = 8 << 20;
 

@@ -41,7 +41,7 @@ internal sealed class InfoSession : IInfoBackend
             _files.RetireLogs(log);
         FormerLogs = _files.FindLogs(ofThisFlock: false);
         Peers = new InfoPeers(context, ByteString.CopyFrom(Convert.FromHexString(uuid.ToString())), Births);
-        _transport = new RaftTransport(Peers, Births, changed, Ended);
+        _transport = new RaftTransport(Peers, Births, (sender, replies) => Keeper!.Post(Receiving(sender, replies)), changed, Ended);
         Keeper = new KeeperDriver(log, Births, _transport, options, context.Clock, reporter, changed);
         Locator = new Locator(this);
         _roster = new RosterDriver(Keeper, _transport, Peers, options, context.Clock, reporter);
@@ -139,7 +139,7 @@ internal sealed class InfoSession : IInfoBackend
         return replica == 0 ? throw new RpcException(new Status(StatusCode.Unavailable, "This node can't write a log.")) : AsKeeper(replica);
     }
 
-    public Delivered Deliver(NodeId sender, RaftBatch batch)
+    public async Task<Delivered> DeliverAsync(NodeId sender, RaftBatch batch, CancellationToken cancellationToken)
     {
         if (batch.Store != Births.Birth?.Store)
             return new Delivered();
@@ -147,12 +147,14 @@ internal sealed class InfoSession : IInfoBackend
             _transport.Remember(message.From, sender);
         if (batch.Messages.Any(message => message.Kind == RaftKind.PreVote))
             _ = Locator.ProbeLeaderAsync();
-        Keeper.Post((replica, now) =>
-        {
-            foreach (var message in batch.Messages.Where(message => replica.Raft.Log.Roster.Keepers.All(it => it.Replica != message.From || InfoPeers.IdOf(it) == sender)))
-                replica.Raft.Receive(now, message);
-        });
-        return Keeper.View.Replica is { } id ? new Delivered { Replica = id } : new Delivered();
+        var delivered = new Delivered();
+        if (batch is { TakesReplies: true, Messages: [{ Kind: RaftKind.Append } first, ..] })
+            delivered.Replies.AddRange(await Keeper.ExchangeAsync(first.From, Receiving(sender, batch.Messages), cancellationToken));
+        else
+            Keeper.Post(Receiving(sender, batch.Messages));
+        if (Keeper.View.Replica is { } id)
+            delivered.Replica = id;
+        return delivered;
     }
 
     /// <summary>Puts a request to this node's replica.</summary>
@@ -179,6 +181,12 @@ internal sealed class InfoSession : IInfoBackend
         _ending.Dispose();
         Keeper.Dispose();
     }
+
+    private static Action<Replica, Instant> Receiving(NodeId sender, IEnumerable<RaftMessage> messages) => (replica, now) =>
+    {
+        foreach (var message in messages.Where(message => replica.Raft.Log.Roster.Keepers.All(it => it.Replica != message.From || InfoPeers.IdOf(it) == sender)))
+            replica.Raft.Receive(now, message);
+    };
 
     private async Task MaintainAsync()
     {

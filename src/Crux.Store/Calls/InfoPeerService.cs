@@ -8,7 +8,7 @@ namespace Crux.Store.Calls;
 /// <summary>Group info's service for other nodes.</summary>
 internal sealed class InfoPeerService(GroupInfoSystem system) : InfoPeer.InfoPeerBase
 {
-    public override Task<Delivered> Deliver(RaftBatch request, ServerCallContext context) => Task.FromResult(SessionOf(request.Flock).Deliver(PeerCaller.Of(context), request));
+    public override Task<Delivered> Deliver(RaftBatch request, ServerCallContext context) => SessionOf(request.Flock).DeliverAsync(PeerCaller.Of(context), request, context.CancellationToken);
 
     public override async Task Ask(Request request, IServerStreamWriter<Reply> responseStream, ServerCallContext context)
     {

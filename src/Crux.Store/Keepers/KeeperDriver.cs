@@ -21,6 +21,7 @@ internal sealed class KeeperDriver(
 
     private readonly BlockingCollection<Action> _inbox = new(MaxInputs);
     private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly List<(ulong Leader, TaskCompletionSource<List<RaftMessage>> Replies)> _exchanges = [];
     private volatile KeeperView _view = new(File.Exists(file.Path) ? null : 0);
     private (LogStore Store, LogRecord Saved)? _unstarted;
     private Replica? _replica;
@@ -50,6 +51,25 @@ internal sealed class KeeperDriver(
                 if (_replica is not null)
                     action(_replica, clock.Now());
             });
+        }
+    }
+
+    /// <summary>As <see cref="Post"/>, and returns the append replies for <paramref name="leader"/> of the next flush in place of sending them.</summary>
+    public async Task<List<RaftMessage>> ExchangeAsync(ulong leader, Action<Replica, Instant> action, CancellationToken cancellationToken)
+    {
+        var replies = new TaskCompletionSource<List<RaftMessage>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (_view.Replica == 0 || !_inbox.TryAdd(Exchange))
+            return [];
+        await ((Task)replies.Task).WaitAsync(options.HeartbeatPeriod, clock.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // After a slower flush the replies are sent as usual.
+        replies.TrySetResult([]);
+        return await replies.Task;
+
+        void Exchange()
+        {
+            _exchanges.Add((leader, replies));
+            if (_replica is not null)
+                action(_replica, clock.Now());
         }
     }
 
@@ -148,6 +168,7 @@ internal sealed class KeeperDriver(
                     input = taken < MaxInputsPerFlush && _inbox.TryTake(out var next) ? next : null;
                 }
                 Guard(Flush);
+                _exchanges.Clear();
                 Publish();
             }
         }
@@ -221,6 +242,12 @@ internal sealed class KeeperDriver(
         var messages = replica.Flush(now);
         if (compacts)
             _compactAt = now;
+        foreach (var (leader, replies) in _exchanges)
+        {
+            bool IsReply(RaftMessage message) => message.To == leader && message.Kind == RaftKind.AppendReply;
+            if (replies.TrySetResult(messages.FindAll(IsReply)))
+                messages.RemoveAll(IsReply);
+        }
         transport.Send(messages, replica.Raft.Log.Roster);
         if (births.Learn(replica.Raft.Log.RosterAt(replica.Applied)))
             changed.Raise();

@@ -7,7 +7,7 @@ using Grpc.Core;
 namespace Crux.Store.Keepers;
 
 /// <summary>Sends Raft messages to other nodes, in order and in batches. Messages that can't be sent are dropped, and Raft repeats them.</summary>
-internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Signal changed, CancellationToken stopping)
+internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Action<NodeId, IEnumerable<RaftMessage>> receive, Signal changed, CancellationToken stopping)
 {
     /// <summary>With this many messages waiting for one node, the oldest is dropped.</summary>
     private const int MaxQueued = 64;
@@ -65,7 +65,7 @@ internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Signal c
     {
         while (await queue.WaitToReadAsync(stopping))
         {
-            var batch = new RaftBatch { Flock = peers.Flock, Store = births.Birth!.Store };
+            var batch = new RaftBatch { Flock = peers.Flock, Store = births.Birth!.Store, TakesReplies = true };
             for (var bytes = 0; bytes < BatchBytes && queue.TryRead(out var message); bytes += message.CalculateSize())
                 batch.Messages.Add(message);
             if (peers.View.Find(node) is not { } member)
@@ -73,6 +73,8 @@ internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Signal c
             try
             {
                 var receipt = await peers.CallAsync(member, (client, call) => client.DeliverAsync(batch, call), DeliveryLimit, stopping);
+                if (receipt.Replies.Count > 0)
+                    receive(node, receipt.Replies);
                 foreach (var message in batch.Messages.Where(message => receipt.HasReplica && message.To != receipt.Replica && !IsLost(message.To)))
                 {
                     Put(_lost, message.To, true);
