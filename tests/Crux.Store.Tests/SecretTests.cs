@@ -42,7 +42,12 @@ public sealed class SecretTests
     }
 
     [Fact]
-    public async Task A_secret_reaches_only_the_nodes_of_its_application_and_no_disk()
+    public Task A_secret_is_stored_encrypted_and_reaches_only_the_nodes_of_its_application() => DeliverAsync(replacesVoter: false);
+
+    [Fact, Trait("Length", "Long")]
+    public Task The_keys_of_secrets_follow_the_voters() => DeliverAsync(replacesVoter: true);
+
+    private static async Task DeliverAsync(bool replacesVoter)
     {
         HashSet<(NodeId, string)> placed = [];
         await using var flock = new SystemsFlock(
@@ -82,12 +87,16 @@ public sealed class SecretTests
         Assert.Empty(FilesWith(flock, ByteString.CopyFromUtf8(Password)));
         Assert.Equal(view.Voters.Select(voter => Path.Combine(flock.FolderOf(flock.NumberOf(voter), "secrets"), "keys")).Order(), FilesWith(flock, secrets[1].Key).Order());
 
-        // The next leader serves them, and the node that becomes a voter fetches the keys.
+        // The next leader serves them.
         await flock[leader].StopAsync(Cancel);
         await flock.CrashAsync(leader);
         await flock.WhenWholeAsync();
         Assert.Equal($"{Password} 2", (await system.ReadSecretsAsync(versions[2], ["db"], Cancel))["db"]);
+        if (!replacesVoter)
+            return;
         await Eventually.HoldsAsync(InfoFlock.Limit, () => FilesWith(flock, secrets[1].Key).Count == 4 ? null : "the new voter has no keys", Cancel);
+        await flock.StartNodeAsync(leader);
+        await Eventually.HoldsAsync(InfoFlock.Limit, () => FilesWith(flock, secrets[1].Key).Count == 3 ? null : "the former voter still has keys", Cancel);
     }
 
     private static List<string> FilesWith(SystemsFlock flock, ByteString bytes) =>

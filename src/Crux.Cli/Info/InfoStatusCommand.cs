@@ -41,7 +41,7 @@ internal static class InfoStatusCommand
         if (status.Available)
         {
             terminal.Out.WriteLine($"revision  {status.Revision}{(status.OldestRevision is { } oldest ? $"; a watch can start from {oldest}" : "")}");
-            terminal.Out.WriteLine($"keys      {status.Keys}, using {Words.Bytes((ulong)(status.SizeBytes ?? 0))} of {InfoLimits.MaxStoreBytes >> 20} MiB");
+            terminal.Out.WriteLine($"keys      {status.Keys}, using {(double?)status.SizeBytes / (1 << 20):0.0#} of {InfoLimits.MaxStoreBytes >> 20} MiB");
         }
         if (status.Chosen.Count > 0)
             terminal.Out.WriteLine($"chosen    {new Cell(string.Join(", ", status.Chosen)).Text}");

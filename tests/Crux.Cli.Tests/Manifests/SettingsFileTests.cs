@@ -44,6 +44,7 @@ public sealed class SettingsFileTests
     [InlineData("env", "a=\"${HOME}\"", "line 1: the value of 'a' names a variable")]
     [InlineData("env", "a=pa$word", "line 1: the value of 'a' names a variable")]
     [InlineData("env", "colour=#fff", "line 1: the value of 'colour' starts with #")]
+    [InlineData("env", "a\u00A0=1", "line 1: write KEY=VALUE, or start a comment with #. Line 1 has a no-break")]
     [InlineData("env", "a=1\nb: 2", "line 2: write KEY=VALUE")]
     public void A_bad_file_is_refused_with_its_line(string format, string text, string start)
     {

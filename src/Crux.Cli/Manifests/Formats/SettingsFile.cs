@@ -24,7 +24,7 @@ internal static class SettingsFile
     public static List<Setting> Read(string text, string format)
     {
         text = text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
-        var settings = format switch { "json" => JsonSettings.Read(text), "yaml" => YamlSettings.Read(text), _ => EnvSettings.Read(text) };
+        var settings = Parse(text, format);
         var lines = new Dictionary<string, long>(ManifestRules.KeyComparer);
         foreach (var (key, value, line) in settings)
         {
@@ -47,5 +47,17 @@ internal static class SettingsFile
         if (setting.Key.Length > ManifestRules.MaxKeyLength)
             throw new SettingsException(setting.Line, $"a key has at most {ManifestRules.MaxKeyLength} characters");
         settings.Add(setting);
+    }
+
+    private static List<Setting> Parse(string text, string format)
+    {
+        try
+        {
+            return format switch { "json" => JsonSettings.Read(text), "yaml" => YamlSettings.Read(text), _ => EnvSettings.Read(text) };
+        }
+        catch (SettingsException problem) when (text.AsSpan().IndexOfAny('\u00A0', '\u200B') is >= 0 and var at)
+        {
+            throw problem.WithHint($"Line {text.AsSpan(0, at).Count('\n') + 1} has a no-break or zero-width space, which may be the cause");
+        }
     }
 }

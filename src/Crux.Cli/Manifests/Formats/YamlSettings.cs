@@ -25,7 +25,8 @@ internal sealed class YamlSettings(Parser parser)
             mapping.Add(new YamlScalarNode(key) { Style = key == "<<" ? ScalarStyle.DoubleQuoted : ScalarStyle.Any }, new YamlScalarNode(value) { Style = ScalarStyle.DoubleQuoted });
         using var text = new StringWriter();
         new YamlStream(new YamlDocument(mapping)).Save(text, assignAnchors: false);
-        return text.ToString();
+        // Without the document's end marker, so that keys can be appended.
+        return text.ToString().TrimEnd('\n', '.') + "\n";
     }
 
     private static Setting Under(string name, Setting setting) => setting with { Key = setting.Key.Length == 0 ? name : $"{name}:{setting.Key}" };
