@@ -53,6 +53,11 @@ public sealed class LogStoreTests
         Assert.Contains("format 2", Assert.Throws<IOException>(() => LogStore.Open(file)).Message, StringComparison.Ordinal);
     }
 
+    // Linux takes any write to /dev/null, and refuses to flush it.
+    [Fact]
+    public void A_write_to_a_real_file_is_flushed_and_fails_if_the_flush_does() =>
+        Assert.Contains("can't be flushed", Assert.Throws<IOException>(() => new DiskLogFile("/dev/null").Write(0, [1])).Message, StringComparison.Ordinal);
+
     private static LogRecord Record(int index, int padding) =>
         new() { Term = 1, Entries = { new LogEntry { Index = index, Term = 1, Command = new Command { Writes = { new Write { Key = new string('k', padding) } } } } } };
 
