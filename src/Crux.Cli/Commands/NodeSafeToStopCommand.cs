@@ -60,7 +60,7 @@ internal static class NodeSafeToStopCommand
             return null;
         }
         // A flock that is not sealed has no store.
-        if (store.Keepers.Count == 0 && store.Store.IsEmpty)
+        if (store.Etcd.Length > 0 || (store.Keepers.Count == 0 && store.Store.IsEmpty))
             return null;
         if (store.Problem.Length > 0)
             return $"Group info is unavailable, so its keepers are not known: {store.Problem}";

@@ -39,6 +39,7 @@ public sealed class BackupTests
             Assert.False(info.WhenCreatedAsync(Cancel).IsCompleted);
             await crux.RunAsync($"info restore {backup} --force", "Restored");
             await crux.RunAsync("info status", etcd is null ? "leader    n1" : "etcd      https://");
+            Assert.Equal(etcd is null, (await crux.RunAsync("node safe-to-stop n1", code: ExitCode.No)).Out.Contains("keepers", StringComparison.Ordinal));
             await crux.RunAsync($"manifest set shop4 {(etcd is null ? "keepers" : "etcd")}=yes");
         }
 
