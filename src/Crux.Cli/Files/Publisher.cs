@@ -31,8 +31,9 @@ internal static class Publisher
         DemandRole(flock, key, keyPath);
         var existing = (await MusterLookup.ListAsync(node, new ListMusterRequest { Instance = instance.ToString() }, cancellationToken)).FirstOrDefault().Record;
 
+        using var build = exec is null ? await ProjectBuild.TryRunAsync(path, run.Terminal, cancellationToken) : null;
         using var progress = new ProgressLine(run.Terminal);
-        var (entryPoint, packed) = await PackAsync(path, keyPath, instance, exec, function, progress, cancellationToken);
+        var (entryPoint, packed) = await PackAsync(build?.Folder ?? path, keyPath, instance, exec, function, progress, cancellationToken);
         using var upload = packed;
         var record = entryPoint.ToRecord(flock.Flock, instance, Path.GetFileName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(path))), upload.Checksum, upload.SizeBytes);
         if (existing is not null && MusterRules.FindConflict(existing, record) is { } conflict)

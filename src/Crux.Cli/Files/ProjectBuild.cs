@@ -1,0 +1,60 @@
+using System.ComponentModel;
+using System.Diagnostics;
+
+namespace Crux.Cli.Files;
+
+/// <summary>The output of <c>dotnet publish</c> for a C# project that was named in place of a program. Disposing it deletes the output.</summary>
+internal sealed class ProjectBuild : IDisposable
+{
+    public string Folder { get; } = Directory.CreateTempSubdirectory("crux-build-").FullName;
+
+    /// <summary>Builds a project file, or a directory that holds exactly one; null for any other path.</summary>
+    public static async Task<ProjectBuild?> TryRunAsync(string path, Terminal terminal, CancellationToken cancellationToken)
+    {
+        if ((Directory.Exists(path) ? Directory.GetFiles(path, "*.csproj") : [path]) is not [var project] || Path.GetExtension(project) != ".csproj")
+            return null;
+        var build = new ProjectBuild();
+        try
+        {
+            terminal.Error.WriteLine($"Building {project}");
+            await build.RunAsync(project, terminal, cancellationToken);
+            return build;
+        }
+        catch
+        {
+            build.Dispose();
+            throw;
+        }
+    }
+
+    public void Dispose() => Directory.Delete(Folder, recursive: true);
+
+    private static Process Start(ProcessStartInfo info)
+    {
+        try
+        {
+            return Process.Start(info)!;
+        }
+        catch (Win32Exception)
+        {
+            throw new Failure(ExitCode.Refused, "Building a project needs the .NET SDK on PATH. Install it, or name the output of 'dotnet publish'.");
+        }
+    }
+
+    private async Task RunAsync(string project, Terminal terminal, CancellationToken cancellationToken)
+    {
+        // A build server would keep the pipe open.
+        using var dotnet = Start(new("dotnet", ["publish", Path.GetFullPath(project), "-o", Folder, "-v", "quiet", "--nologo", "--disable-build-servers"]) { RedirectStandardOutput = true });
+        try
+        {
+            terminal.Error.Write(await dotnet.StandardOutput.ReadToEndAsync(cancellationToken));
+            await dotnet.WaitForExitAsync(cancellationToken);
+        }
+        finally
+        {
+            dotnet.Kill(entireProcessTree: true);
+        }
+        if (dotnet.ExitCode != 0)
+            throw new Failure(ExitCode.No, $"{project} does not build; the errors are above. Nothing was published.");
+    }
+}
