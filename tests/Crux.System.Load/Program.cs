@@ -20,6 +20,7 @@ try
         "chains" => await Attack.ShowChainsAsync(arguments, stopping.Token),
         "overhear" => Garbage.Overhear(arguments),
         "garbage" => Garbage.Run(arguments, stopping.Token),
+        "setting" => await SettingReporter.RunAsync(arguments, stopping.Token),
         "burn" => await Burner.RunAsync(arguments, stopping.Token),
         "tls" => await TlsCost.RunAsync(arguments, stopping.Token),
         "streams" => await Streams.RunAsync(arguments, stopping.Token),
@@ -55,6 +56,7 @@ static int Usage()
                find --socket PATH --selector API --loops N --calls N
                attack --socket PATH --selector API --peers IP:PORT --node-key PATH [--handshakes N] [--frames N] [--cpu-percent N]
                chains --socket PATH --selector API --peers IP:PORT [--seconds N] [--cpu-percent N]
+               setting --name NODE --key KEY
                burn [--cpu-percent N]
                overhear --bind IP:PORT
                garbage --bind IP --to IP:PORT --copy HEX [--per-second N] [--seconds N] [--bytes N]

@@ -10,6 +10,8 @@ internal sealed class ManifestStore(NodeContext node, IGroupInfo info, KeyHolder
     /// <summary>Deletes in one transaction, within etcd's default limit. The next transaction deletes the rest.</summary>
     private const int MaxDeletes = 100;
 
+    public List<Func<CancellationToken, Task<IEnumerable<string>>>> SecretUses { get; } = [];
+
     /// <summary>Does not succeed if the manifest has changed since the operator read it.</summary>
     public async Task<ManifestOutcome> CommitAsync(ManifestChange change, CancellationToken cancellationToken)
     {
@@ -30,7 +32,9 @@ internal sealed class ManifestStore(NodeContext node, IGroupInfo info, KeyHolder
             writes.Add(new(ManifestKeys.SecretsOf(app) + reference, secret.Envelope.ToByteArray()));
         }
         var earlier = history.Where(entry => string.CompareOrdinal(entry.Key, historyKey) < 0).TakeLast(ManifestRules.KeptVersions - 1).ToList();
-        var used = earlier.SelectMany(entry => Manifest.TryRead(entry.Value, out var old) ? old.Secrets.Values : []).Concat(manifest.Secrets.Values);
+        var used = earlier.SelectMany(entry => Manifest.TryRead(entry.Value, out var old) ? old.Secrets.Values : []).Concat(manifest.Secrets.Values).ToHashSet();
+        if (secrets.Any(entry => !used.Contains(entry.Key[ManifestKeys.SecretsOf(app).Length..])))
+            used.UnionWith((await Task.WhenAll(SecretUses.Select(read => read(cancellationToken)))).SelectMany(references => references));
         var kept = used.Select(reference => ManifestKeys.SecretsOf(app) + reference).Concat(earlier.Select(entry => entry.Key)).Append(historyKey);
         writes.AddRange(history.Concat(secrets).Select(entry => entry.Key).Except(kept).Take(MaxDeletes).Select(key => new InfoWrite(key, null)));
         var outcome = await info.CommitAsync(new([new(ManifestKeys.Current + app, change.BaseRevision)], writes), cancellationToken);

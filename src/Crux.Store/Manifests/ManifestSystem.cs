@@ -45,6 +45,10 @@ public sealed class ManifestSystem : INodeSystem
 
     internal SettingsReaders Readers { get; }
 
+    /// <summary>Names secrets, by their references, that stay when their last version leaves the history. Call it in a system's constructor.</summary>
+    /// <param name="references">Runs on any node. If it throws, the manifest is not changed.</param>
+    public void KeepSecrets(Func<CancellationToken, Task<IEnumerable<string>>> references) => Store.SecretUses.Add(references);
+
     /// <summary>The texts of some secrets of a manifest whose signature the caller has checked. It asks the leader once, unless this node has read them before.</summary>
     /// <exception cref="SecretException">One of them does not exist or can't be read now.</exception>
     public Task<IReadOnlyDictionary<string, string>> ReadSecretsAsync(Manifest manifest, IEnumerable<string> names, CancellationToken cancellationToken) =>
