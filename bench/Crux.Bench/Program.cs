@@ -2,8 +2,10 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Crux.Bench;
 using Crux.Bench.Etcd;
+using Crux.Bench.Files;
 using Crux.Bench.Placement;
 using Crux.Bench.Stampede;
+using Crux.Bench.Stores;
 using Crux.System.Load;
 using Crux.System.Tests.Lab;
 
@@ -13,6 +15,8 @@ if (args is [PeerRegistry.Verb, .. var words])
     return await PeerRegistry.RunAsync(words);
 if (args is [StampedeLeader.Verb, var isBusy])
     return await StampedeLeader.RunAsync(bool.Parse(isBusy));
+if (args is [ManifestWatchers.Verb, var socket])
+    return await ManifestWatchers.FollowAsync(socket);
 Bench[] benches =
 [
     ColdStart.Bench,
@@ -37,6 +41,8 @@ Bench[] benches =
     EtcdContest.Bench,
     PlacementContest.Bench,
     UpdateContest.Bench,
+    StoreContest.Bench,
+    PasticheBench.Bench,
 ];
 var chosen = args.Length == 0 ? benches : [.. benches.Where(bench => args.Contains(bench.Name))];
 if (chosen.Length == 0 || args.Any(name => benches.All(bench => bench.Name != name)))

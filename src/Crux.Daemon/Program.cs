@@ -3,6 +3,7 @@ using System.CommandLine.Invocation;
 using Crux.Daemon;
 using Crux.Daemon.Check;
 using Crux.Daemon.Instances;
+using Crux.Daemon.Join;
 using Crux.Daemon.Overlay;
 using Crux.Daemon.Run;
 using Crux.Daemon.Tour;
@@ -14,6 +15,7 @@ var root = new RootCommand(
     Nodes that share a flock file, a bloc and a flock name find each other by themselves: there is no seed list.
 
       crux secret new mill                 makes mill.flock; put it on every machine, mode 0600
+      fulcrum join mill.flock              sets up and starts the installed service; or without it:
       fulcrum check --flock mill --bloc hall1 --flock-file mill.flock
       fulcrum run   --flock mill --bloc hall1 --flock-file mill.flock
       fulcrum up                           runs a demonstration flock on this machine
@@ -26,6 +28,7 @@ var root = new RootCommand(
     """)
 {
     RunCommand.Create(),
+    JoinCommand.Create(),
     CheckCommand.Create(),
     UpCommand.Create(),
     LauncherCommand.Create(),

@@ -53,7 +53,7 @@ internal sealed class CruxRunner(string program, TourFlock flock, Story story)
         }
         catch (Win32Exception problem)
         {
-            throw new TourBrokeException($"crux can't be started; name it with --crux. {problem.Message}");
+            throw new TourBrokeException($"crux can't be started; put it on PATH, or name it with --crux. {problem.Message}");
         }
     }
 }

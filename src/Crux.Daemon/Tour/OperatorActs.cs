@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Crux.Daemon.Tour;
 
 /// <summary>The acts in which an operator has the flock run programs: the Galumph sample, and a shell script.</summary>
-/// <param name="samples">A folder with one published build of Galumph for each instance name.</param>
+/// <param name="samples">A folder with one published build of Galumph for each instance name, or <see cref="UpOptions.PackagedSamples"/>.</param>
 internal sealed class OperatorActs(string samples, CruxRunner crux, TourFlock flock, Story story)
 {
     private const string Clock = "#!/bin/sh\nwhile :; do echo \"$1 says it is $(date +%T)\"; sleep 1; done\n";
@@ -24,6 +24,12 @@ internal sealed class OperatorActs(string samples, CruxRunner crux, TourFlock fl
 
     public async Task PublishAsync(string instance, CancellationToken cancel)
     {
+        if (samples == UpOptions.PackagedSamples)
+        {
+            File.Copy(samples, Path.Combine(flock.Directory, Path.GetFileName(samples)), overwrite: true);
+            await crux.ShowAsync(cancel, "publish", $"./{Path.GetFileName(samples)}", "--as", instance, "--function", $"GalumphPlugin.Versions.Run{instance[^1]}Async");
+            return;
+        }
         Directory.CreateSymbolicLink(Path.Combine(flock.Directory, instance), Path.GetFullPath(Path.Combine(samples, instance)));
         await crux.ShowAsync(cancel, "publish", $"./{instance}/", "--as", instance);
     }

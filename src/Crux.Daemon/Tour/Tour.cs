@@ -246,7 +246,7 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
         var crux = Environment.GetEnvironmentVariable("CRUX_COMMAND") ?? "crux";
         string[] commands = options.Samples is null
             ? ["status", "lookup galumph2 --why", "watch"]
-            : ["run samples/hello.sh --as hello_1 -n 3     # or any program of yours", "ps", "logs hello -f", "status"];
+            : [$"run {(options.Samples == UpOptions.PackagedSamples ? Path.Combine(flock.Directory, "clock.sh") : "samples/hello.sh")} --as hello_1 -n 3     # or any program of yours", "ps", "logs hello -f", "status"];
         foreach (var command in commands)
             story.Raw($"  {crux} {command}");
     }

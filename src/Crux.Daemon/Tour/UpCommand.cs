@@ -25,7 +25,7 @@ internal static class UpCommand
         var keep = new Option<bool>("--keep") { Description = "Stay up after the last act, and print how to use crux against this flock. Ctrl-C ends it." };
         var json = new Option<bool>("--json") { Description = "Print the summary as one JSON object on the last line." };
         var samples = new Option<DirectoryInfo?>("--samples") { Description = "Publish and run the builds galumph2_3 and galumph2_4 in this folder, as ./try does.", HelpName = "DIRECTORY" };
-        var crux = new Option<FileInfo?>("--crux") { Description = "The crux that --samples runs. Default: the one on PATH.", HelpName = "PATH" };
+        var crux = new Option<FileInfo?>("--crux") { Description = "The crux that the tour runs. Default: the one on PATH.", HelpName = "PATH" };
 
         var command = new Command(
             "up",
@@ -35,7 +35,11 @@ internal static class UpCommand
             nodes, keep, json, samples, crux,
         };
         command.SetAction((parsed, cancel) => RunAsync(
-            new UpOptions(parsed.GetValue(nodes), parsed.GetValue(keep), parsed.GetValue(json)) { Samples = parsed.GetValue(samples)?.FullName, Crux = parsed.GetValue(crux)?.FullName ?? "crux" },
+            new UpOptions(parsed.GetValue(nodes), parsed.GetValue(keep), parsed.GetValue(json))
+            {
+                Samples = parsed.GetValue(samples)?.FullName ?? (File.Exists(UpOptions.PackagedSamples) ? UpOptions.PackagedSamples : null),
+                Crux = parsed.GetValue(crux)?.FullName ?? "crux",
+            },
             cancel));
         return command;
     }
@@ -58,6 +62,9 @@ internal static class UpCommand
         var story = new Story();
         try
         {
+            // 'dotnet tool install' lets only the owner run fulcrum, and under root a plugin has a uid of its own.
+            if (options.Samples == UpOptions.PackagedSamples && Environment.IsPrivilegedProcess && new FileInfo(Environment.ProcessPath!) is var self && !self.UnixFileMode.HasFlag(UnixFileMode.OtherExecute))
+                self.UnixFileMode |= UnixFileMode.OtherExecute;
             await using var tour = new Tour(options, story);
             var summary = await tour.RunAsync(cancel);
             return summary.Ok ? ExitCode.Ok : ExitCode.Broken;

@@ -9,8 +9,11 @@ internal sealed record UpOptions(int Nodes, bool Keep, bool Json)
     /// <summary>With fewer nodes nobody is left over to lose.</summary>
     public const int FewestForLosingTheLeader = 3;
 
-    /// <summary>The folder with the builds of Galumph to publish; null to start Galumph in this process instead.</summary>
+    /// <summary>The folder with the builds of Galumph to publish, or <see cref="PackagedSamples"/>; null to start Galumph in this process instead.</summary>
     public string? Samples { get; init; }
+
+    /// <summary>The plugin with both versions of Galumph that the packages have beside <c>fulcrum</c>.</summary>
+    public static string PackagedSamples { get; } = Path.Combine(AppContext.BaseDirectory, "tour", "Galumph.Tour.dll");
 
     /// <summary>The command <c>crux</c>.</summary>
     public string Crux { get; init; } = "crux";

@@ -1,0 +1,89 @@
+using System.CommandLine;
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Text;
+using System.Text.Json;
+using Crux.Daemon.Run;
+using Crux.Node;
+using Crux.Node.Security;
+
+namespace Crux.Daemon.Join;
+
+/// <summary><c>fulcrum join</c>: configures an installed fulcrum for a flock, and starts its service.</summary>
+internal static class JoinCommand
+{
+    private const string User = "crux";
+
+    private static readonly string Folder = Path.GetDirectoryName(NodeConfiguration.SystemPath)!;
+
+    public static Command Create()
+    {
+        var flags = new NodeFlags();
+        var file = new Argument<string>("FLOCK-FILE") { Description = "From 'crux secret new', mode 0600." };
+        var command = new Command(
+            "join",
+            $"""
+            Makes this machine a node: copies the flock file to {Folder}, stores the given options there, checks them, and starts the service. Needs root.
+            Takes the options of 'fulcrum run'. Here the flock's name defaults to the file's, and the bloc to {JoinSettings.DefaultBloc}. Example: fulcrum join mill.flock --rack r7
+            """)
+        {
+            file,
+        };
+        flags.AddTo(command);
+        foreach (var unused in command.Options.Where(option => option.Name is "--flock-file" or "--config").ToList())
+            command.Options.Remove(unused);
+        command.SetAction(async (parsed, _) =>
+        {
+            try
+            {
+                await parsed.InvocationConfiguration.Output.WriteLineAsync(Join(parsed.GetValue(file)!, flags.Settings(parsed)));
+                return ExitCode.Ok;
+            }
+            catch (Exception problem) when (problem is NodeStartException or FlockFileException or IOException or UnauthorizedAccessException or Win32Exception or JsonException)
+            {
+                await parsed.InvocationConfiguration.Error.WriteLineAsync(problem is JsonException ? $"Correct or remove {NodeConfiguration.SystemPath}: {problem.Message}" : problem.Message);
+                return ExitCode.Refused;
+            }
+        });
+        return command;
+    }
+
+    private static string Join(string path, Dictionary<string, string?> flags)
+    {
+        if (!Environment.IsPrivilegedProcess || !Directory.Exists(Folder))
+            throw new NodeStartException("'fulcrum join' needs root, and an installation from the Debian package or the tarball. Without them, use 'fulcrum run'.");
+        var flock = FlockFile.Read(path);
+        var settings = new JoinSettings(File.Exists(NodeConfiguration.SystemPath) ? File.ReadAllText(NodeConfiguration.SystemPath) : "{}");
+        var target = settings.Merge(flags, Path.Combine(Folder, Path.GetFileName(path)));
+        if (!File.Exists(target))
+            flock.Write(target);
+        else if (!File.ReadAllText(target).Contains(Convert.ToBase64String(flock.Secret.Span), StringComparison.Ordinal))
+            throw new NodeStartException($"This machine already has another flock file, {target}. To replace it, stop fulcrum and remove that file; for another flock, remove {NodeConfiguration.SystemPath} too.");
+        DurableFile.Replace(NodeConfiguration.SystemPath, Encoding.UTF8.GetBytes(settings.ToJson()));
+        Demand("chown", $"{User}:{User}", target);
+        Demand("chgrp", User, NodeConfiguration.SystemPath);
+        Demand("chmod", "640", NodeConfiguration.SystemPath);
+
+        // While an image is built there is no systemd, and the network is not the node's.
+        var isBooted = Directory.Exists("/run/systemd/system");
+        if (isBooted && Run("systemctl", "--quiet", "is-active", "fulcrum") != 0)
+            Demand("setpriv", "--reuid", User, "--regid", User, "--init-groups", Environment.ProcessPath!, "check");
+        Demand("systemctl", "--quiet", "enable", "fulcrum");
+        if (isBooted)
+            Demand("systemctl", "restart", "fulcrum");
+        return $"This machine {(isBooted ? "is now" : "will boot as")} a node of {settings.FlockId}; 'crux members' lists the others. Its flock file is {target}, so you can delete other copies here.";
+    }
+
+    private static void Demand(params string[] command)
+    {
+        if (Run(command) != 0)
+            throw new NodeStartException($"'{string.Join(' ', command)}' failed. Correct the cause, and run 'fulcrum join' again; the settings are in {NodeConfiguration.SystemPath}.");
+    }
+
+    private static int Run(params string[] command)
+    {
+        using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = Folder })!;
+        process.WaitForExit();
+        return process.ExitCode;
+    }
+}

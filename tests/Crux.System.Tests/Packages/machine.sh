@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# Installs the .deb and the tarball of a folder on a copy-on-write view of this machine. PackageTests runs it in namespaces of its own.
+set -euxo pipefail
+[ $$ -eq 1 ]
+packages=$1
+mount -t tmpfs crux-test /run
+for folder in /etc /usr /var /lib; do
+    [ ! -L $folder ] || continue
+    mkdir -p /run/layers$folder/{upper,work}
+    mount -t overlay crux-test -o "lowerdir=$folder,upperdir=/run/layers$folder/upper,workdir=/run/layers$folder/work" $folder
+done
+rm -rf /etc/crux /var/lib/crux /var/lib/crux-launcher
+mkdir /run/dotnet /run/operator
+mount --bind "$DOTNET_ROOT" /run/dotnet
+export DOTNET_ROOT=/run/dotnet PATH=/usr/bin:/usr/sbin:/bin:/sbin
+cd /run/operator
+
+dpkg --ignore-depends=aspnetcore-runtime-10.0 -i "$packages"/*.deb
+crux secret new mill
+crux secret new other
+fulcrum join mill.flock --address 127.0.0.1 --range 127.0.0.1/32 --rack r7
+fulcrum join mill.flock --name n1
+if fulcrum join other.flock; then exit 1; fi
+[ "$(systemctl is-enabled fulcrum)" = enabled ]
+[ "$(stat -c '%U %a' /etc/crux/mill.flock)" = "crux 600" ]
+
+# What the unit does at boot.
+install -d -o crux -g crux /run/crux
+env --chdir /etc/crux setpriv --reuid crux --regid crux --init-groups /usr/lib/crux/fulcrum run &
+until crux members | grep 'n1 .* r7'; do kill -0 $!; sleep 0.5; done
+kill $!
+wait $!
+
+mkdir -p /var/lib/crux-launcher/{volumes/data,instances}
+dpkg --purge crux
+[[ $(ls /var/lib/crux-launcher/*) = data && ! -e /etc/crux && ! -e /var/lib/crux && ! -e /usr/lib/crux ]]
+
+tar -xf "$packages"/*.tar.gz
+crux-*/install
+fulcrum join other.flock | grep hall1/other
