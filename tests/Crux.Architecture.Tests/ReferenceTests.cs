@@ -21,7 +21,8 @@ public sealed class ReferenceTests
         ["Crux.Picket"] = ["Crux.Node", "Crux.Pastiche"],
         ["Crux.Khan"] = ["Crux.Abstractions"],
         ["Crux.Placement"] = ["Crux.Khan", "Crux.Pastiche", "Crux.Picket", "Crux.Store"],
-        ["Crux.Cli"] = ["Crux.Node", "Crux.Placement", "Crux.Protos", "Crux.Simulator"],
+        ["Crux.Begat"] = ["Crux.Khan", "Crux.Pastiche"],
+        ["Crux.Cli"] = ["Crux.Begat", "Crux.Node", "Crux.Placement", "Crux.Protos", "Crux.Simulator"],
         ["Crux.Daemon"] = ["Crux.Client", "Crux.Node", "Crux.Placement"],
         ["Crux.Testing"] = ["Crux.Client", "Crux.Node", "Crux.Simulator"],
     };

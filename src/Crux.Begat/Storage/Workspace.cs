@@ -1,0 +1,135 @@
+using System.Collections.Concurrent;
+using Crux.Begat.Rules;
+using Microsoft.Extensions.FileSystemGlobbing;
+using Microsoft.Extensions.FileSystemGlobbing.Abstractions;
+
+namespace Crux.Begat.Storage;
+
+/// <summary>A project's folder, locked for one build.</summary>
+/// <remarks>Thread-safe.</remarks>
+public sealed class Workspace : IDisposable
+{
+    /// <summary>A file that changed within this time is hashed again by the next build: a second write could have the same stamp.</summary>
+    private const long SettledNs = 2_000_000_000;
+
+    private readonly FileStream _lock;
+    private readonly RecordFile _hashFile;
+    private readonly ConcurrentDictionary<string, (string Stamp, string Digest)> _hashes = new();
+    private readonly Task _loading;
+    private readonly Task<LocalCache> _cache;
+    private readonly string _scratch;
+    private readonly long _openedNs;
+    private bool _hasNewHashes;
+
+    /// <exception cref="BuildException">Another build runs in this folder.</exception>
+    public Workspace(string root)
+    {
+        Root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(root));
+        var folder = Directory.CreateDirectory(Path.Combine(Root, FileNames.CacheFolder, "v1")).FullName;
+        try
+        {
+            _lock = new FileStream(Path.Combine(folder, "lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+        }
+        catch (IOException problem)
+        {
+            throw new BuildException($"Another build seems to run in {Root}; wait for it. {problem.Message}");
+        }
+        File.WriteAllText(Path.Combine(folder, ".gitignore"), "*\n");
+        (_openedNs, _scratch, _hashFile) = (FileStamp.Of(Path.Combine(folder, ".gitignore"))?.ChangedNs ?? 0, Path.Combine(folder, "work"), new RecordFile(Path.Combine(folder, "hashes")));
+        Delete(_scratch);
+        // While the Begatfile is parsed.
+        _cache = Task.Run(() => new LocalCache(folder));
+        _loading = Task.Run(() => _hashFile.Read().FindAll(words => words.Length == 3).ForEach(words => _hashes[words[0]] = (words[1], words[2])));
+    }
+
+    /// <summary>The full path that all names are relative to.</summary>
+    public string Root { get; }
+
+    /// <summary>See <see cref="BuildGraph.Read"/>.</summary>
+    public IEnumerable<string> Glob(IEnumerable<string> patterns)
+    {
+        var matcher = new Matcher(StringComparison.Ordinal).AddExclude($"**/{FileNames.CacheFolder}").AddExclude("**/.git");
+        foreach (var pattern in patterns)
+            _ = pattern.StartsWith('!') ? matcher.AddExclude(pattern[1..]) : matcher.AddInclude(pattern);
+        return matcher.Execute(new DirectoryInfoWrapper(new DirectoryInfo(Root))).Files.Select(file => file.Path).Where(Exists).Order(StringComparer.Ordinal);
+    }
+
+    /// <summary>Whether a name leads to a regular file.</summary>
+    public bool Exists(string name) => FileStamp.Of(PathOf(name)) is not null;
+
+    /// <summary>The full path of a name.</summary>
+    public string PathOf(string name) => Path.Combine(Root, name);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        using (_lock)
+        {
+            if (_hasNewHashes)
+                _hashFile.Replace(_hashes.Where(it => Exists(it.Key)).Select(string[] (it) => [it.Key, it.Value.Stamp, it.Value.Digest]));
+        }
+    }
+
+    internal async Task<LocalCache> OpenCacheAsync()
+    {
+        await _loading;
+        return await _cache;
+    }
+
+    /// <summary>Removes a folder, also if a recipe has made parts of it read-only.</summary>
+    internal static void Delete(string folder)
+    {
+        if (new DirectoryInfo(folder) is not { Exists: true } found)
+            return;
+        if (found.LinkTarget is null)
+        {
+            found.UnixFileMode |= UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+            Array.ForEach(Directory.GetDirectories(folder), Delete);
+        }
+        found.Delete(recursive: true);
+    }
+
+    internal string CreateScratch() => Directory.CreateDirectory(Path.Combine(_scratch, Path.GetRandomFileName())).FullName;
+
+    /// <summary>Null if there is no such file.</summary>
+    internal string? DigestOfFile(string name)
+    {
+        if (FileStamp.Of(PathOf(name)) is not { } found)
+            return null;
+        var stamp = $"{found.Inode} {found.SizeBytes} {found.ChangedNs}";
+        if (_hashes.TryGetValue(name, out var known) && known.Stamp == stamp)
+            return known.Digest;
+        var digest = Digests.OfFile(PathOf(name));
+        if (found.ChangedNs < _openedNs - SettledNs)
+            (_hashes[name], _hasNewHashes) = ((stamp, digest), true);
+        return digest;
+    }
+
+    internal async ValueTask<string?> DigestOfAsync(string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return !name.EndsWith('/') ? DigestOfFile(name) : Directory.Exists(PathOf(name)) ? await Digests.OfFolderAsync(PathOf(name), Stream.Null, cancellationToken) : null;
+        }
+        catch (InvalidDataException)
+        {
+            // The folder holds what no output can, so it differs from every one.
+            return "";
+        }
+    }
+
+    /// <summary>Puts an output in place by rename.</summary>
+    internal void Install(string name, string digest, LocalCache cache)
+    {
+        var (scratch, path) = (CreateScratch(), PathOf(name.TrimEnd('/')));
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        cache.CopyTo(digest, Path.Combine(scratch, name.EndsWith('/') ? "new/" : "new"));
+        if (name.EndsWith('/') && Path.Exists(path))
+            Directory.Move(path, Path.Combine(scratch, "old"));
+        if (name.EndsWith('/'))
+            Directory.Move(Path.Combine(scratch, "new"), path);
+        else
+            File.Move(Path.Combine(scratch, "new"), path, overwrite: true);
+        Delete(scratch);
+    }
+}

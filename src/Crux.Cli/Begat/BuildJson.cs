@@ -1,0 +1,4 @@
+namespace Crux.Cli.Begat;
+
+/// <summary>The answer of <c>crux begat</c>.</summary>
+internal sealed record BuildJson(int Built, int Fetched, int Current, int Failed, List<string> Published, List<StepJson> Steps);

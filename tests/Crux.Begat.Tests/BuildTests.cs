@@ -1,0 +1,114 @@
+using Crux.Begat.Rules;
+using Crux.Begat.Storage;
+
+namespace Crux.Begat.Tests;
+
+public sealed class BuildTests : IDisposable
+{
+    private const string Chain = """
+        let sources = glob("*.txt")
+        build "%.up" from "%.txt" { run "tr a-z A-Z < ${in} > ${out}" }
+        build "all" "out/" from replace(sources, "%.txt", "%.up") { run "cat ${in} > all; cp all out/run; chmod +x all out/run" }
+        """;
+
+    private readonly string _root = Directory.CreateTempSubdirectory("crux-").FullName;
+
+    public void Dispose() => Directory.Delete(_root, recursive: true);
+
+    [Fact]
+    public async Task Only_changed_content_runs_a_recipe()
+    {
+        Write("a.txt", "a");
+        Write("b.txt", "b");
+        Assert.Equal("Built Built Skipped", await BuildAsync(Chain, isDryRun: true));
+        Assert.Equal("Built Built Built", await BuildAsync(Chain));
+        Write("a.txt", "a");
+        Assert.Equal("Current Current Current", await BuildAsync(Chain));
+
+        var written = File.GetLastWriteTimeUtc(In("a.txt"));
+        Write("a.txt", "A");
+        File.SetLastWriteTimeUtc(In("a.txt"), written);
+        Assert.Equal("a.txt changed", (await RunAsync(Chain, isDryRun: true))[0].Reason);
+        Assert.Equal("Built Current Current", await BuildAsync(Chain));
+        Assert.Equal("Built Built Current", await BuildAsync(Chain.Replace("a-z A-Z", "a-y A-Y")));
+
+        File.Delete(In("all"));
+        Write("out/run", "edited");
+        Assert.Equal("Current Current Fetched", await BuildAsync(Chain));
+        Assert.All([In("all"), In("out/run")], path => Assert.Equal(("AB", true), (File.ReadAllText(path), File.GetUnixFileMode(path).HasFlag(UnixFileMode.UserExecute))));
+
+        File.Delete(In("a.up"));
+        Array.ForEach(Directory.GetFiles(In(".begat/v1/files")), path => File.WriteAllText(path, "damaged"));
+        File.AppendAllText(In(".begat/v1/history"), "torn");
+        Assert.Equal(("Current Current Current", false), (await BuildAsync(Chain), File.Exists(In("a.up"))));
+        Write("c.txt", "c");
+        Assert.Equal(("Built Current Built Built", "ABC"), (await BuildAsync(Chain), File.ReadAllText(In("all"))));
+    }
+
+    [Fact]
+    public async Task Names_stay_names()
+    {
+        string[] names = ["\"q\" 'q'", "$(touch x) $HOME `id`", "-n", "100%", "a b*", "new\nline"];
+        Array.ForEach(names, name => Write(name + ".txt", name));
+        await BuildAsync(Chain);
+        Assert.Equal(string.Concat(names).ToUpperInvariant(), File.ReadAllText(In("all")));
+    }
+
+    [Theory]
+    [InlineData("cat other > a", false, "No such file")]
+    [InlineData("cat ROOT/other > a", true, "No such file")]
+    [InlineData("touch a /usr/begat-test", true, "Read-only")]
+    [InlineData("touch a; false && true\" run \"true", false, "line 1 exited with 1")]
+    [InlineData("touch b", false, "did not write a")]
+    public async Task A_failed_recipe_leaves_no_output_and_no_record(string recipe, bool inBubblewrap, string message)
+    {
+        Write("other", "not declared");
+        var results = await RunAsync($"build \"a\" {{ run \"{recipe.Replace("ROOT", _root)}\" }}\nbuild \"z\" from \"a\" {{ run \"touch z\" }}", inBubblewrap: inBubblewrap);
+        Assert.Equal([StepState.Failed, StepState.Skipped], results.Select(result => result.State));
+        Assert.Contains(message, results[0].Reason + results[0].Output);
+        AssertOnly("other");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_interrupted_recipe_leaves_no_output_and_no_record(bool inBubblewrap)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        var build = RunAsync("build \"a\" { run \"echo half > a; sleep 600\" }", inBubblewrap: inBubblewrap, stop: stop);
+        SpinWait.SpinUntil(() => build.IsCompleted || Directory.GetFiles(_root, "a", SearchOption.AllDirectories).Length > 0);
+        Assert.Contains("Another build", Assert.Throws<BuildException>(() => new Workspace(_root)).Message);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => build);
+        AssertOnly();
+    }
+
+    [Fact]
+    public async Task A_folder_of_sources_is_not_replaced_and_old_builds_are_forgotten()
+    {
+        Write("out/mine", "keep");
+        Assert.Equal(("Failed", "keep"), (await BuildAsync(Chain), File.ReadAllText(In("out/mine"))));
+        for (var round = 0; round < 9; round++)
+            await BuildAsync($"build \"a\" {{ run \"echo {round} > a\" }}");
+        Assert.Equal(4, Directory.GetFiles(In(".begat/v1/files")).Length);
+    }
+
+    private void AssertOnly(params string[] names) => Assert.Equal(names, Directory.GetFiles(_root, "*", SearchOption.AllDirectories).Select(Path.GetFileName).Except(["lock", ".gitignore"]));
+
+    private string In(string name) => Path.Combine(_root, name);
+
+    private void Write(string name, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(In(name))!);
+        File.WriteAllText(In(name), text);
+    }
+
+    private async Task<string> BuildAsync(string text, bool isDryRun = false) => string.Join(' ', (await RunAsync(text, isDryRun)).Select(result => result.State));
+
+    private async Task<List<StepResult>> RunAsync(string text, bool isDryRun = false, bool inBubblewrap = true, CancellationTokenSource? stop = null)
+    {
+        using var files = new Workspace(_root);
+        var options = new BuildOptions(new Sandbox(_root, inBubblewrap).RunAsync) { IsDryRun = isDryRun };
+        return await Builder.RunAsync(BuildGraph.Read(text, [], files.Glob, files.Exists), files, options, stop?.Token ?? TestContext.Current.CancellationToken);
+    }
+}
