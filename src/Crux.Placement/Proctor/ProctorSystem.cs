@@ -36,6 +36,7 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
         var system = new ProctorSystem(node);
         node.Get<ManifestSystem>().RunsApplication = (host, service) => system._term.Current.Driver?.Runs(host, service) == true;
         node.Get<MusterSystem>().KeepInstances(async token => await new IntentWriter(node).ListUsesAsync(token));
+        ServiceNeeds.Register(node);
         return system;
     }
 
