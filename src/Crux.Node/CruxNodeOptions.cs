@@ -95,6 +95,9 @@ public sealed class CruxNodeOptions
     /// <summary>The cache of files.</summary>
     public FileCacheOptions Files { get; init => field = value ?? new(); } = new();
 
+    /// <summary>Where <c>fulcrum</c> serves metrics for Prometheus, as <c>ADDRESS:PORT</c>. Default: nowhere.</summary>
+    public string? Metrics { get; set; }
+
     /// <summary>The S3 endpoint.</summary>
     public S3Options S3 { get; init => field = value ?? new(); } = new();
 

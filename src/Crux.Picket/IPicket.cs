@@ -31,5 +31,8 @@ public interface IPicket
     /// <summary>An instance's standard output and error, in chunks that end at line ends where possible. Empty for an unknown id.</summary>
     /// <param name="tailLines">How many of the lines written so far to begin with.</param>
     /// <param name="follow">Whether to go on with new output, across restarts, until the instance is stopped.</param>
-    IAsyncEnumerable<ReadOnlyMemory<byte>> ReadLogAsync(string id, int tailLines, bool follow, CancellationToken cancellationToken);
+    IAsyncEnumerable<OutputChunk> ReadLogAsync(string id, int tailLines, bool follow, CancellationToken cancellationToken, long sinceUnixMs = 0);
+
+    /// <summary>What each running instance uses now.</summary>
+    IReadOnlyList<ResourceUse> ReadUsage();
 }

@@ -122,17 +122,20 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     }
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadLogAsync(string id, int tailLines, bool follow, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public IReadOnlyList<ResourceUse> ReadUsage() => UsageReader.Read(_board.Current);
+
+    /// <inheritdoc/>
+    public async IAsyncEnumerable<OutputChunk> ReadLogAsync(string id, int tailLines, bool follow, [EnumeratorCancellation] CancellationToken cancellationToken, long sinceUnixMs = 0)
     {
-        var call = new LogCall { Id = id, Offset = -1, TailLines = tailLines };
-        for (long? end = null; _launcher.IsNeeded;)
+        var call = new LogCall { Id = id, Offset = -1, TailLines = tailLines, SinceUnixMs = sinceUnixMs };
+        for (long? end = null, firstEnd = null; _launcher.IsNeeded;)
         {
             var chunk = await TryReadLogAsync(call, follow, cancellationToken);
             if (chunk is not null)
             {
                 (call.Offset, end) = (chunk.Next, follow || end is null ? chunk.End : Math.Min(end.Value, chunk.End));
-                if (!chunk.Data.IsEmpty)
-                    yield return chunk.Data.Memory;
+                if (!chunk.Data.IsEmpty || firstEnd is null)
+                    yield return new(chunk.Data.Memory, chunk.LineUnixMs, chunk.Next >= Math.Min(firstEnd ??= chunk.End, chunk.End));
                 if (chunk.Next < end)
                     continue;
                 if (!follow || chunk.Closed)

@@ -22,6 +22,8 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
     /// <summary>Faults if a check loop does; never completes otherwise.</summary>
     public Task Completion => _broken.Task;
 
+    public IReadOnlyList<TrackedInstance> Current => _latest.Current;
+
     /// <summary>All instances, from the first snapshot on.</summary>
     public IAsyncEnumerable<IReadOnlyList<TrackedInstance>> WatchAsync(CancellationToken cancellationToken) =>
         _latest.WatchAsync(cancellationToken).Where(list => !ReferenceEquals(list, NotLoaded));

@@ -1,7 +1,7 @@
 using System.CommandLine;
+using Crux.Cli.Monitoring;
 using Crux.Cli.Text;
 using Crux.Placement;
-using Grpc.Core;
 
 namespace Crux.Cli.Placement;
 
@@ -17,11 +17,14 @@ internal static class LogsCommand
         var tail = new Option<uint>("--tail") { Description = "How many earlier lines of each instance", HelpName = "N", DefaultValueFactory = _ => DefaultTail };
         var node = new Option<string?>("--node") { Description = "Only this node", HelpName = "NAME" };
         var all = new Option<bool>("--all", "-a") { Description = "Also the instances that were stopped recently" };
+        var since = SinceOption.Create();
+        var grep = new Option<string?>("--grep") { Description = "Only the lines that match this regular expression", HelpName = "PATTERN" };
+        var times = new Option<bool>("--timestamps", "-t") { Description = "Show when each line was written" };
         var command = new TaughtCommand("logs", "Shows the output of a service's instances, from any node.")
         {
             Arguments = { name },
-            Options = { follow, tail, node, all },
-            Examples = [("crux logs web1 -f", "of all its instances"), ("crux logs web1.0 --tail 1000", "of one")],
+            Options = { follow, tail, node, all, since, grep, times },
+            Examples = [("crux logs web1 -f", "of all its instances"), ("crux logs web1.0 --tail 1000", "of one"), ("crux logs web1 --since 1h --grep '(?i)error'", "search")],
         };
         command.SetAction((parsed, token) =>
         {
@@ -31,11 +34,13 @@ internal static class LogsCommand
             {
                 Service = service,
                 Node = parsed.GetValue(node) ?? "",
-                TailLines = (int)Math.Min(parsed.GetValue(tail), int.MaxValue),
+                TailLines = parsed.GetValue(since) > 0 && parsed.GetResult(tail) is not { Implicit: false } ? int.MaxValue : (int)Math.Min(parsed.GetValue(tail), int.MaxValue),
                 Follow = parsed.GetValue(follow),
                 IncludeStopped = parsed.GetValue(all),
+                SinceUnixMs = parsed.GetValue(since),
+                Grep = parsed.GetValue(grep) ?? "",
             };
-            return run.FollowAsync(end => run.AskAsync((connection, stop) => ShowAsync(new PlacementClient(run, connection), request, index, stop), end), token);
+            return run.FollowAsync(end => run.AskAsync((connection, stop) => ShowAsync(new PlacementClient(run, connection), request, index, parsed.GetValue(times), stop), end), token);
         });
         return command;
     }
@@ -44,22 +49,19 @@ internal static class LogsCommand
     private static (string Service, int? Index) Split(string name) =>
         name.LastIndexOf('.') is > 0 and var dot && int.TryParse(name.AsSpan(dot + 1), out var index) && !InstanceName.TryParse(name[..dot], out _, out _) ? (name[..dot], index) : (name, null);
 
-    private static async Task<int> ShowAsync(PlacementClient client, LogRequest request, int? index, CancellationToken cancellationToken)
+    private static async Task<int> ShowAsync(PlacementClient client, LogRequest request, int? index, bool withTimes, CancellationToken cancellationToken)
     {
         var (run, name) = (client.Run, InstanceName.TryParse(request.Service, out var instance, out _) ? instance.Api : request.Service);
-        using var call = client.Calls.ReadLogs(request, cancellationToken: cancellationToken);
-        await foreach (var part in call.ResponseStream.ReadAllAsync(cancellationToken))
+        void Warn(string text) => Paragraph.Write(run.Terminal.Error, run.Terminal, new Cell("!", Tone.Warn), text);
+        await foreach (var lines in MergedLogs.ReadAsync(client.Calls, request, Warn, cancellationToken))
         {
-            if (part.Warning.Length > 0)
-                Paragraph.Write(run.Terminal.Error, run.Terminal, new Cell("!", Tone.Warn), part.Warning);
-            if (part.Output.IsEmpty || (index is not null && part.Index != index))
-                continue;
-            var output = part.Output.ToStringUtf8();
-            foreach (var line in (output.EndsWith('\n') ? output[..^1] : output).Split('\n'))
+            foreach (var line in lines.Where(line => index is null || line.Index == index))
             {
+                var at = line.UnixMs == 0 ? null : Words.At(line.UnixMs);
+                var origin = new Cell($"{(withTimes ? $"{at ?? "-"} " : "")}{name}.{line.Index} {line.Node} |", Tone.Faint);
                 run.Tell(
-                    () => new LogLineJson(name, part.Index, part.Id, part.Node, line),
-                    terminal => terminal.Out.WriteLine($"{new Cell($"{name}.{part.Index} {part.Node} |", Tone.Faint).For(terminal)} {(terminal.Width is null ? line : PlacementText.Printable(line))}"));
+                    () => new LogLineJson(name, line.Index, line.Id, line.Node, line.Text, at),
+                    terminal => terminal.Out.WriteLine($"{origin.For(terminal)} {(terminal.Width is null ? line.Text : PlacementText.Printable(line.Text))}"));
             }
         }
         return ExitCode.Ok;

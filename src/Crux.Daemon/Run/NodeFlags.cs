@@ -46,6 +46,7 @@ internal sealed class NodeFlags
         ("Files:Quota", new("--files-quota") { Description = "The most that the cache of files holds, such as 20GiB. Default: no quota.", HelpName = "SIZE" }),
         ("Files:MinFree", new("--files-min-free") { Description = "The disk space that the cache leaves free. Default: 256MiB.", HelpName = "SIZE" }),
         ("Files:Bandwidth", new("--files-bandwidth") { Description = "The limit on file transfers between nodes, each way, such as 50MB/s. Default: none.", HelpName = "RATE" }),
+        ("Metrics", new("--metrics") { Description = "Serve metrics and service discovery for Prometheus here, over plain HTTP. Default: off.", HelpName = "ADDRESS:PORT" }),
         ("S3:Listen", new("--s3") { Description = "Serve the S3 API here. Needs --s3-cert, except on loopback. Default: off.", HelpName = "ADDRESS:PORT" }),
         ("S3:Certificate", new("--s3-cert") { Description = "The S3 endpoint's TLS certificate and chain, in PEM.", HelpName = "PATH" }),
         ("S3:CertificateKey", new("--s3-cert-key") { Description = "That certificate's private key, in PEM. Default: in the certificate's file.", HelpName = "PATH" }),

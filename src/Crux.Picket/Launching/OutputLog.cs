@@ -25,11 +25,12 @@ internal sealed class OutputLog
     private const int SetPipeSize = 1031, SpliceNoWait = 2;
 
     private readonly string _folder;
+    private readonly OutputTimes _times;
     private long _end;
 
     public OutputLog(string folder)
     {
-        _folder = folder;
+        (_folder, _times) = (folder, new OutputTimes(folder));
         var newest = Directory.GetFiles(folder, "log.*").Select(path => long.TryParse(Path.GetExtension(path).AsSpan(1), CultureInfo.InvariantCulture, out var number) ? number : -1).DefaultIfEmpty(-1).Max();
         _end = newest < 0 ? 0 : (newest * SegmentBytes) + new FileInfo(SegmentPath(newest)).Length;
     }
@@ -83,10 +84,12 @@ internal sealed class OutputLog
     public LogChunk Read(LogCall call)
     {
         var offset = call.Offset < 0 ? FindTail(call.TailLines) : Math.Clamp(call.Offset, Start, _end);
+        if (call is { Offset: < 0, SinceUnixMs: > 0 })
+            offset = _times.Find(call.SinceUnixMs, offset, _end);
         var data = ReadAt(offset, Wire.ChunkBytes).AsSpan();
         if (offset + data.Length < _end && data.LastIndexOf((byte)'\n') is >= 0 and var last)
             data = data[..(last + 1)];
-        return new() { Data = ByteString.CopyFrom(data), Next = offset + data.Length, End = _end };
+        return new() { Data = ByteString.CopyFrom(data), Next = offset + data.Length, End = _end, LineUnixMs = { _times.OfLines(data, offset) } };
     }
 
     /// <summary>The end of the output as text of at most <paramref name="maxBytes"/> bytes of UTF-8.</summary>
@@ -114,6 +117,7 @@ internal sealed class OutputLog
         var (segment, offset) = Math.DivRem(_end, SegmentBytes);
         if (offset == 0)
             File.Delete(SegmentPath(segment - 2));
+        _times.Add(_end, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         using var file = Libc.Open(SegmentPath(segment), Libc.WriteOnly | Libc.Create);
         var moved = (int)Libc.Splice(pipe, 0, file, ref offset, (nint)Math.Min(maxBytes, SegmentBytes - offset), SpliceNoWait);
         if (moved < 0 && Marshal.GetLastPInvokeError() is Libc.TryAgain or Libc.Interrupted)

@@ -21,7 +21,7 @@ internal static class NodeLogs
             foreach (var status in matching.OrderBy(status => status.Index).ThenBy(status => status.StartedUnixMs))
             {
                 if (seen is null ? request.IncludeStopped || status.Phase != InstancePhase.Stopped : !seen.Contains(status.Id))
-                    yield return ReadAsync(node, status, seen is null ? request.TailLines : int.MaxValue, request.Follow, CancellationToken.None);
+                    yield return ReadAsync(node, status, seen is null ? request.TailLines : int.MaxValue, request, CancellationToken.None);
             }
             if (!request.Follow)
                 yield break;
@@ -29,9 +29,11 @@ internal static class NodeLogs
         }
     }
 
-    private static async IAsyncEnumerable<LogPart> ReadAsync(NodeContext node, InstanceStatus status, int tailLines, bool follow, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private static async IAsyncEnumerable<LogPart> ReadAsync(NodeContext node, InstanceStatus status, int tailLines, LogRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await foreach (var chunk in node.Get<IPicket>().ReadLogAsync(status.Id, tailLines, follow, cancellationToken))
-            yield return new LogPart { Id = status.Id, Index = status.Index, Node = node.Facts.Name, Output = ByteString.CopyFrom(chunk.Span) };
+        var isSearch = request.Grep.Length > 0;
+        var chunks = node.Get<IPicket>().ReadLogAsync(status.Id, isSearch ? int.MaxValue : tailLines, request.Follow, cancellationToken, request.SinceUnixMs);
+        await foreach (var chunk in isSearch ? LogSearch.FilterAsync(chunks, request.Grep, tailLines, cancellationToken) : chunks.Where(it => !it.Data.IsEmpty))
+            yield return new LogPart { Id = status.Id, Index = status.Index, Node = node.Facts.Name, Output = ByteString.CopyFrom(chunk.Data.Span), LineUnixMs = { chunk.LineUnixMs } };
     }
 }

@@ -63,6 +63,9 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
         }
     }
 
+    /// <summary>The running proctor, or null if this node has none now.</summary>
+    public ProctorDriver? FindDriver() => _term.Current.Driver;
+
     /// <summary>The running proctor.</summary>
     /// <exception cref="Grpc.Core.RpcException">This node has none.</exception>
     public async Task<ProctorDriver> GetDriverAsync(CancellationToken cancellationToken)

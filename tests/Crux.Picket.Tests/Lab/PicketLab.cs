@@ -84,7 +84,7 @@ internal sealed class PicketLab : IAsyncDisposable
     {
         using var log = new MemoryStream();
         await foreach (var chunk in Picket.ReadLogAsync(id, lines, follow, Cancel))
-            log.Write(chunk.Span);
+            log.Write(chunk.Data.Span);
         return Encoding.UTF8.GetString(log.ToArray());
     }
 

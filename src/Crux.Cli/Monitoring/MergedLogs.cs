@@ -1,0 +1,48 @@
+using System.Runtime.CompilerServices;
+using Crux.Placement;
+using Grpc.Core;
+
+namespace Crux.Cli.Monitoring;
+
+/// <summary>Reads the output of a service's instances, and orders the lines by time.</summary>
+internal static class MergedLogs
+{
+    /// <summary>More lines are ordered in several batches.</summary>
+    private const int MaxLines = 1_000_000;
+
+    /// <summary>How long a follower collects lines before it orders them. Nodes look for new output five times a second.</summary>
+    private static readonly TimeSpan Window = TimeSpan.FromMilliseconds(400);
+
+    public static async IAsyncEnumerable<List<LogLine>> ReadAsync(
+        Placements.PlacementsClient client, LogRequest request, Action<string> warn, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        // One error here, instead of a warning from each node.
+        if (request.Grep.Length > 0)
+            LogSearch.Compile(request.Grep);
+        using var call = client.ReadLogs(request, cancellationToken: cancellationToken);
+        var next = call.ResponseStream.MoveNext(cancellationToken);
+        var newest = new Dictionary<string, long>();
+        while (await next)
+        {
+            var lines = new List<(LogLine Line, long Order)>();
+            var window = Task.Delay(request.Follow ? Window : Timeout.InfiniteTimeSpan, cancellationToken);
+            while (lines.Count < MaxLines && await Task.WhenAny(window, next) == next && next.IsCompletedSuccessfully && await next)
+            {
+                var part = call.ResponseStream.Current;
+                if (part.Warning.Length > 0)
+                    warn(part.Warning);
+                // An instance's lines keep their order, also if its clock was set back.
+                lines.AddRange(Split(part).Select(line => (line, newest[line.Id] = Math.Max(line.UnixMs, newest.GetValueOrDefault(line.Id)))));
+                next = call.ResponseStream.MoveNext();
+            }
+            cancellationToken.ThrowIfCancellationRequested();
+            if (lines.Count >= MaxLines)
+                warn("There are over a million lines, so only parts of them are ordered by time. Narrow them with --since or --grep.");
+            yield return [.. lines.OrderBy(it => it.Order).Select(it => it.Line)];
+        }
+    }
+
+    private static IEnumerable<LogLine> Split(LogPart part) => part.Output.ToStringUtf8() is { Length: > 0 } output
+        ? (output.EndsWith('\n') ? output[..^1] : output).Split('\n').Select((text, number) => new LogLine(part.LineUnixMs.ElementAtOrDefault(number), part.Id, part.Index, part.Node, text))
+        : [];
+}
