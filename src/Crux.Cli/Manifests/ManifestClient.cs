@@ -60,6 +60,8 @@ internal sealed class ManifestClient(CommandRun run, NodeConnection node, string
             if ((source ?? current) is { } basis && ProblemOf(basis) is { } doubt)
                 DoubtOf(basis, doubt).Raise(node.Believed);
             var body = (source ?? current)?.CopyBody() ?? new ManifestBody();
+            if (source is not null && current is not null && ProblemOf(current) is null)
+                body.LimitAllowedNodes(current.AllowedNodes);
             edit(body);
             var last = current ?? (await GetHistoryAsync()).LastOrDefault();
             (body.App, body.Version, body.ChangedUnixMs) = (app, (last?.Version ?? 0) + 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());

@@ -19,6 +19,16 @@ internal static class ManifestEdits
         }
     }
 
+    /// <summary>Keeps only the nodes that <paramref name="present"/> allows too, so that a revert gives no secret to a node whose permission was withdrawn.</summary>
+    public static void LimitAllowedNodes(this ManifestBody body, IReadOnlyList<string> present)
+    {
+        if (present.Contains(ManifestRules.AllNodes))
+            return;
+        string[] allowed = [.. body.AllowedNodes.Contains(ManifestRules.AllNodes) ? present : body.AllowedNodes.Intersect(present)];
+        body.AllowedNodes.Clear();
+        body.AllowedNodes.AddRange(allowed);
+    }
+
     /// <summary>Removes a value or a secret, and returns whether there was one.</summary>
     public static bool Unset(this ManifestBody body, string key) =>
         body.Values.Keys.Concat(body.Secrets.Keys).FirstOrDefault(it => ManifestRules.KeyComparer.Equals(it, key)) is { } known && (body.Values.Remove(known) || body.Secrets.Remove(known));

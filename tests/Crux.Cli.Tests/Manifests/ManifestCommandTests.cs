@@ -43,6 +43,9 @@ public sealed class ManifestCommandTests
             await Task.WhenAll(crux.RunAsync(line), crux.RunAsync($"{line} --json"));
         Assert.DoesNotContain(Password, crux.Printed.ToString(), StringComparison.Ordinal);
 
+        await crux.RunAsync("secret allow shop4 --remove --all", "- secrets for node");
+        Assert.DoesNotContain("secrets for node", (await crux.RunAsync("manifest revert shop4 8", "copies = 4")).Out, StringComparison.Ordinal);
+
         await crux.RunAsync("manifest delete shop4", "Add --force", ExitCode.Usage);
         await crux.RunAsync("manifest delete shop4 --force");
         await crux.RunAsync("info list", "No keys");
