@@ -33,6 +33,11 @@ internal sealed class OrderSignatures(ReadOnlyMemory<byte> rootKey) : IDisposabl
     public bool IsRight(OperatorOrder order) => order.IsSignedUnder(rootKey.Span, _signer)
         && (order.SignerKey.IsEmpty || (UpheldOrders.MayName(order) && _upheld.Contains(order.Digest)) || EntryOf(order, OperatorRoster.RoleFor(order)) is not null);
 
+    /// <summary>The name of a key that had at least the role operate at some time; null for any other.</summary>
+    public string? OperatorOf(ReadOnlyMemory<byte> key) => !rootKey.IsEmpty && key.Span.SequenceEqual(rootKey.Span)
+        ? "root"
+        : _rosters.Select(roster => roster.Find(OperatorRoster.KeyOf(key.Span))).LastOrDefault(entry => entry?.Role >= OperatorRole.Operate)?.Name;
+
     public void Dispose() => _signer.Dispose();
 
     // The last one first: a name may have gone from one key to another.

@@ -27,6 +27,12 @@ internal sealed record Terminal
     /// <summary>Opens standard input.</summary>
     public Func<Stream> OpenInput { get; init; } = () => Stream.Null;
 
+    /// <summary>Opens standard output for bytes that need not be text.</summary>
+    public Func<Stream> OpenOutput { get; init; } = () => Stream.Null;
+
+    /// <summary>The same for standard error.</summary>
+    public Func<Stream> OpenError { get; init; } = () => Stream.Null;
+
     /// <summary>Whether standard input is a keyboard.</summary>
     public bool IsTyped { get; init; }
 
@@ -46,6 +52,8 @@ internal sealed record Terminal
             Colours = screen && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR")) && Environment.GetEnvironmentVariable("TERM") is not ("dumb" or null),
             ReaderLeaves = OutputReader.LeaveAsync,
             OpenInput = Console.OpenStandardInput,
+            OpenOutput = Console.OpenStandardOutput,
+            OpenError = Console.OpenStandardError,
             IsTyped = !Console.IsInputRedirected,
             Variable = Environment.GetEnvironmentVariable,
         };

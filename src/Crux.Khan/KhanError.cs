@@ -12,9 +12,13 @@ public sealed record KhanError(int Line, int Column, int Length, string Message,
 {
     private const int MaxShownBefore = 80, MaxShown = 140;
 
+    /// <summary>The path and the text of the template that it is in; null if it is in the list.</summary>
+    public (string Path, string Text)? Template { get; init; }
+
     /// <summary>Four lines: place and message, the source line, a caret under the mistake, and the suggestion.</summary>
     public string Render(string fileName, string source)
     {
+        (fileName, source) = Template ?? (fileName, source);
         var line = KhanText.Normalize(source).Split('\n').ElementAtOrDefault(Line - 1) ?? "";
         var skipped = Math.Min(line.Length, Math.Max(0, Column - 1 - MaxShownBefore));
         var shown = KhanText.Printable(line.Substring(skipped, Math.Min(line.Length - skipped, MaxShown)));

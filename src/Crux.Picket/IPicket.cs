@@ -6,6 +6,9 @@ namespace Crux.Picket;
 /// <remarks>Thread-safe.</remarks>
 public interface IPicket
 {
+    /// <summary>The volumes on this node, as of the last list of <see cref="WatchAsync"/> or later.</summary>
+    IReadOnlyList<VolumeStatus> Volumes { get; }
+
     /// <summary>
     /// All instances, now and after each change; a slow reader skips to the newest. The first list comes when the instances of an earlier daemon have been adopted.
     /// After a reboot of the machine none of them runs until <see cref="StartAsync"/> is called again.
@@ -13,9 +16,21 @@ public interface IPicket
     IAsyncEnumerable<IReadOnlyList<InstanceStatus>> WatchAsync(CancellationToken cancellationToken);
 
     /// <summary>Keeps an instance running according to its restart policy. For an id that is known and not stopped it changes nothing.</summary>
-    /// <param name="artifactPath">The local copy of the spec's artifact; null if it has none. Its checksum is verified again.</param>
+    /// <param name="paths">The local copies of the spec's artifact and layers. Their checksums are verified again.</param>
     /// <exception cref="InstanceRefusedException">This node can't run it: no such program, a fixed port in use, a full disk, no launcher.</exception>
-    Task StartAsync(InstanceSpec spec, string? artifactPath, CancellationToken cancellationToken);
+    Task StartAsync(InstanceSpec spec, IReadOnlyList<string> paths, CancellationToken cancellationToken);
+
+    /// <summary>Gives a running instance the files of <paramref name="spec"/>. It does nothing while the process is too young for a signal.</summary>
+    /// <exception cref="InstanceRefusedException">The launcher refuses, or can't be reached.</exception>
+    Task RenderAsync(InstanceSpec spec, CancellationToken cancellationToken);
+
+    /// <summary>Runs a command inside an instance. The last item has its exit code. The command is killed if the caller stops reading, or if <paramref name="input"/> fails.</summary>
+    /// <exception cref="InstanceRefusedException">The instance does not run.</exception>
+    IAsyncEnumerable<ExecOutput> ExecAsync(string id, IEnumerable<string> command, IAsyncEnumerable<ReadOnlyMemory<byte>> input, CancellationToken cancellationToken);
+
+    /// <summary>Deletes a volume with its content. An unknown one is ignored.</summary>
+    /// <exception cref="InstanceRefusedException">An instance uses it.</exception>
+    Task RemoveVolumeAsync(string id, CancellationToken cancellationToken);
 
     /// <summary>Begins to stop an instance; it is then stopping, and later stopped. An unknown id is ignored.</summary>
     /// <exception cref="InstanceRefusedException">The launcher can't be reached; try again.</exception>

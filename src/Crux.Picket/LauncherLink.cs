@@ -28,7 +28,7 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
     public string? Problem => _state.Current.Problem;
 
     /// <summary>Whether a launcher may know instances. If not, none is started until <see cref="Demand"/>.</summary>
-    public bool IsNeeded => _needed.Task.IsCompleted || !_isOwn || (Directory.Exists(LauncherSite.InstancesIn(Folder)) && Directory.EnumerateDirectories(LauncherSite.InstancesIn(Folder)).Any());
+    public bool IsNeeded => _needed.Task.IsCompleted || !_isOwn || new[] { LauncherSite.InstancesIn(Folder), LauncherSite.VolumesIn(Folder) }.Any(parent => Directory.Exists(parent) && Directory.EnumerateDirectories(parent).Any());
 
     public void Demand() => _needed.TrySetResult();
 
@@ -129,7 +129,7 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
             var pid = Spawner.Start(
                 [Spawner.Tool("setsid"), "--fork", runtime.Fulcrum, "launcher", "--folder", Folder, "--transient"],
                 [$"DOTNET_ROOT={runtime.Root}", "DOTNET_EnableDiagnostics=0", "DOTNET_gcConcurrent=0", "DOTNET_GCgen0size=200000", "MALLOC_ARENA_MAX=2"],
-                log);
+                new(log));
             Libc.WaitPid(pid, out _, 0);
             reporter.LauncherStarted(Folder);
             return true;

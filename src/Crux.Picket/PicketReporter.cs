@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Crux.Picket;
 
-/// <summary>Picket's log lines. Event ids 6100 to 6199.</summary>
+/// <summary>Picket's log lines. Event ids 6100 to 6199, and 6600 to 6699.</summary>
 internal sealed partial class PicketReporter(ILogger logger)
 {
     [LoggerMessage(EventId = 6100, Level = LogLevel.Information, Message = "Started a launcher in {Folder}.")]
@@ -19,4 +19,10 @@ internal sealed partial class PicketReporter(ILogger logger)
 
     [LoggerMessage(EventId = 6104, Level = LogLevel.Warning, Message = "Instance {Id} was not registered: {Problem}")]
     public partial void NotRegistered(string id, string problem);
+
+    [LoggerMessage(EventId = 6600, Level = LogLevel.Warning, Message = "The files of {Id} were not updated: {Problem}")]
+    public partial void NotRendered(string id, string problem);
+
+    [LoggerMessage(EventId = 6601, Level = LogLevel.Warning, Message = "A connection to {Address} was refused: {Problem}")]
+    public partial void NotConnected(string address, string problem);
 }

@@ -4,6 +4,7 @@ using Crux.Machines.Registry;
 using Crux.Node.Bootstrap;
 using Crux.Node.Systems;
 using Crux.Picket.Checks;
+using Crux.Picket.Discovery;
 using Crux.Picket.Launching;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
@@ -26,6 +27,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     private readonly StatusBoard _board;
     private readonly Registrar _registrar;
     private readonly StageDriver _stages;
+    private readonly TemplateDriver _templates;
     private readonly SemaphoreSlim _starts = new(MaxStarts);
 
     // A lease may arrive before or during the start of its instance.
@@ -43,11 +45,26 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         _launcher = new LauncherLink(context.Options, context.Clock.Time, reporter);
         _board = new StatusBoard(new Checker(_launcher, context.Facts.Address.ToIPAddress(), context.Clock.Time), reporter);
         _stages = new StageDriver(context.Heartbeater);
+        _templates = new TemplateDriver(context, _board, _launcher, reporter);
         _registrar = new Registrar(context.Heartbeater, context.Clock.Time, reporter);
     }
 
     /// <inheritdoc/>
     public IEnumerable<string> Warnings => _launcher.Problem is { } problem ? [problem, .. _warnings] : _warnings;
+
+    /// <summary>Whether this machine has the program that runs containers.</summary>
+    public static bool HasContainerRuntime => Spawner.FindTool(Containers.Container.Runtime) is not null;
+
+    /// <inheritdoc/>
+    public IReadOnlyList<VolumeStatus> Volumes { get; private set; } = [];
+
+    internal StatusBoard Board => _board;
+
+    /// <summary>Whether each instance has a uid of its own.</summary>
+    internal bool IsIsolated { get; private set; }
+
+    /// <summary>Gets an instance's uid before its first process starts, and may refuse it. The result is disposed when the start has ended.</summary>
+    internal Func<InstanceSpec, uint, IDisposable?>? Starting { get; set; }
 
     /// <summary>Simulates a power loss for the instances of a stopped node, and leaves no process or cgroup. See <see cref="Launcher.KillAll(string)"/>.</summary>
     public static void KillAll(string stateDirectory) => Launcher.KillAll(Launcher.FolderOf(stateDirectory));
@@ -56,7 +73,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     public async Task RunAsync(CancellationToken stopping)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        Task[] loops = [_launcher.RunAsync(Apply, ending.Token), FollowVerdictsAsync(ending.Token), RegisterAsync(ending.Token), _stages.RunAsync(ending.Token)];
+        Task[] loops = [_launcher.RunAsync(Apply, ending.Token), FollowVerdictsAsync(ending.Token), RegisterAsync(ending.Token), _stages.RunAsync(ending.Token), _templates.RunAsync(ending.Token)];
         var first = await Task.WhenAny([.. loops, _board.Completion]);
         await ending.CancelAsync();
         await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -81,7 +98,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         _board.WatchAsync(cancellationToken).Select(IReadOnlyList<InstanceStatus> (list) => [.. list.Select(instance => instance.Status)]);
 
     /// <inheritdoc/>
-    public async Task StartAsync(InstanceSpec spec, string? artifactPath, CancellationToken cancellationToken)
+    public async Task StartAsync(InstanceSpec spec, IReadOnlyList<string> paths, CancellationToken cancellationToken)
     {
         if (SpecRules.FindProblem(spec) is { } problem)
             throw new InstanceRefusedException(problem);
@@ -90,7 +107,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         try
         {
             var lease = _leases.GetValueOrDefault(spec.Id);
-            await _launcher.WhenAsync(await LaunchAsync(spec, artifactPath, lease, cancellationToken), cancellationToken);
+            await LaunchAsync(spec, paths, lease, cancellationToken);
             if (_leases.TryGetValue(spec.Id, out var newer) && newer > lease)
                 await SendLeaseAsync(spec.Id, newer, cancellationToken);
         }
@@ -98,6 +115,20 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         {
             _starts.Release();
         }
+    }
+
+    /// <inheritdoc/>
+    public Task RenderAsync(InstanceSpec spec, CancellationToken cancellationToken) => _templates.RenderAsync(spec, cancellationToken);
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<ExecOutput> ExecAsync(string id, IEnumerable<string> command, IAsyncEnumerable<ReadOnlyMemory<byte>> input, CancellationToken cancellationToken) =>
+        ExecCaller.RunAsync(_launcher, new ExecCall { Id = id, Command = { command } }, input, cancellationToken);
+
+    /// <inheritdoc/>
+    public async Task RemoveVolumeAsync(string id, CancellationToken cancellationToken)
+    {
+        if (_launcher.IsNeeded)
+            await _launcher.WhenAsync((await _launcher.AskAsync(new Request { RemoveVolume = id }, cancellationToken)).Revision, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -170,8 +201,8 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         }
     }
 
-    // Returns the revision that shows the instance.
-    private async Task<long> LaunchAsync(InstanceSpec spec, string? artifactPath, long leaseMs, CancellationToken cancellationToken)
+    // Returns when the board shows the instance.
+    private async Task LaunchAsync(InstanceSpec spec, IReadOnlyList<string> paths, long leaseMs, CancellationToken cancellationToken)
     {
         var start = new StartCall
         {
@@ -181,21 +212,26 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
             Socket = Path.GetFullPath(_context.Options.Socket),
             SocketFolder = SocketShare.FolderOf(_context.Options.Socket),
             LeaseBootMs = leaseMs,
+            Addresses = { await _templates.FindAddressesAsync(spec, isFirst: true, cancellationToken) },
         };
         await using var call = await _launcher.OpenAsync(new Request { Start = start }, cancellationToken);
         var reply = await call.ReceiveAsync(cancellationToken);
-        if (reply.SendArtifact)
+        for (var sent = 0; reply.SendArtifact; sent++)
         {
-            await SendArtifactAsync(call, artifactPath, cancellationToken);
+            await SendArtifactAsync(call, paths.ElementAtOrDefault(sent), cancellationToken);
             reply = await call.ReceiveAsync(cancellationToken);
         }
         if (!reply.HasUser)
-            return reply.Revision;
+        {
+            await _launcher.WhenAsync(reply.Revision, cancellationToken);
+            return;
+        }
+        using var starting = Starting?.Invoke(spec, reply.User);
         Grant(reply.User, spec);
         try
         {
             await call.TrySendAsync(new Request { Proceed = true }, cancellationToken);
-            return (await call.ReceiveAsync(cancellationToken)).Revision;
+            await _launcher.WhenAsync((await call.ReceiveAsync(cancellationToken)).Revision, cancellationToken);
         }
         catch (InstanceRefusedException refused) when (refused.InnerException is null)
         {
@@ -226,11 +262,11 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     {
         // A stopped instance keeps its name while it is remembered: it may be starting again.
         var users = snapshot.Instances.Select(view => view.State.User).ToHashSet();
-        foreach (var view in snapshot.Instances.Where(view => !_users.Contains(view.State.User)))
+        foreach (var view in snapshot.Instances.Where(view => !_users.Contains(view.State.User)).OrderBy(view => view.State.Phase != InstancePhase.Stopped))
             Grant(view.State.User, view.Spec);
         foreach (var user in _users.Except(users))
             _context.InstanceUsers.Revoke(user);
-        _users = users;
+        (_users, Volumes, IsIsolated) = (users, snapshot.Volumes, snapshot.Group != 0);
         _warnings = [.. snapshot.Instances.Any(view => view.State.Phase != InstancePhase.Stopped) ? snapshot.Warnings : [], .. ShareSocket(snapshot.Group)];
         _stages.Apply(snapshot);
         _board.Apply(snapshot);

@@ -18,6 +18,8 @@ internal sealed class Registrar(HeartbeaterDriver heartbeater, TimeProvider time
 
     private readonly Dictionary<string, (LocalProcess Process, BeatPoint Point)> _registered = [];
 
+    public static string EntryIdOf(InstanceState state) => Prefix + RegistryId.Of(state.User, state.Runs);
+
     public static bool Owns(ServiceEntry entry) => entry.InstanceId.StartsWith(Prefix, StringComparison.Ordinal);
 
     public async Task RunAsync(IAsyncEnumerable<IReadOnlyList<TrackedInstance>> changes, CancellationToken stopping)
@@ -43,7 +45,7 @@ internal sealed class Registrar(HeartbeaterDriver heartbeater, TimeProvider time
 
     private async Task ApplyAsync(IReadOnlyList<TrackedInstance> instances, CancellationToken stopping)
     {
-        var wanted = instances.Where(it => !it.RegistersItself && it.Status.Phase is InstancePhase.Serving or InstancePhase.Unhealthy).ToDictionary(it => it.Status.Id, PointOf);
+        var wanted = instances.Where(it => !it.RegistersItself && it.View.Spec is not { Job: true, Ports.Count: 0 } && it.Status.Phase is InstancePhase.Serving or InstancePhase.Unhealthy).ToDictionary(it => it.Status.Id, PointOf);
         foreach (var (id, (process, point)) in _registered.Where(pair => wanted.GetValueOrDefault(pair.Key)?.InstanceId != pair.Value.Point.InstanceId).ToList())
         {
             _registered.Remove(id);
@@ -72,7 +74,7 @@ internal sealed class Registrar(HeartbeaterDriver heartbeater, TimeProvider time
         var (spec, state) = (instance.View.Spec, instance.View.State);
         return new BeatPoint
         {
-            InstanceId = Prefix + RegistryId.Of(state.User, state.Runs),
+            InstanceId = EntryIdOf(state),
             Instance = spec.Instance,
             Address = heartbeater.Self.Address.WithPort((ushort)(spec.Ports.Count > 0 ? state.Ports[spec.Ports[0].Name] : NoPort)).ToString(),
             // All zero: the program has no key that a client could pin.

@@ -7,7 +7,8 @@ namespace Crux.Picket;
 internal sealed class StageTable(IReadOnlyList<(string Instance, Staging Staging)> stages, IEnumerable<InstanceView> instances)
 {
     private readonly ILookup<InstanceName, Staging> _stages = stages.Where(it => InstanceName.TryParse(it.Instance, out _, out _)).ToLookup(it => InstanceName.Parse(it.Instance), it => it.Staging);
-    private readonly ILookup<InstanceName, InstanceView> _instances = instances.ToLookup(view => InstanceName.Parse(view.Spec.Instance));
+    // The uid of a stopped instance with a volume goes to its successor.
+    private readonly ILookup<InstanceName, InstanceView> _instances = instances.Where(view => view.State.Phase != InstancePhase.Stopped || view.Spec.Volumes.Count == 0).ToLookup(view => InstanceName.Parse(view.Spec.Instance));
 
     public Staging? Find(ServiceEntry entry)
     {

@@ -38,6 +38,8 @@ internal static class StatusRules
             LastExit = state.LastExit,
             LastOutput = state.LastOutput,
             StartedUnixMs = state.StartedUnixMs,
+            Stale = state.Stale,
+            FilesDigest = spec.FilesDigest,
         };
     }
 }

@@ -13,7 +13,7 @@ internal static class Assignments
 
     /// <summary>Whether two reports differ only in when they were sent, and in their epoch.</summary>
     public static bool SaysTheSameAs(this DeanReport report, DeanReport other) =>
-        Equals(report.Inventory, other.Inventory) && report.Instances.Equals(other.Instances) && report.Views.Equals(other.Views) && report.Fetched.Equals(other.Fetched);
+        Equals(report.Inventory, other.Inventory) && report.Instances.Equals(other.Instances) && report.Views.Equals(other.Views) && report.Fetched.Equals(other.Fetched) && report.Volumes.Equals(other.Volumes);
 
     extension(Assignment assignment)
     {

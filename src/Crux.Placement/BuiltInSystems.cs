@@ -15,6 +15,8 @@ public static class BuiltInSystems
         new("muster", context => new Muster.MusterSystem(context)),
         new("s3", context => new Pastiche.S3.S3System(context)),
         new("picket", context => new Picket.PicketSystem(context)),
+        new("proxy", context => new Picket.Proxy.ProxySystem(context)),
+        new("dns", context => new Picket.Dns.DnsSystem(context)),
         new("dean", Dean.DeanSystem.Create),
         new("lists", Proctor.ProctorSystem.Create),
         new(Overlay.OverlaySystem.Name, context => new Overlay.OverlaySystem(context)),

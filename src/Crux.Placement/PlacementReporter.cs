@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Crux.Placement;
 
-/// <summary>The log of proctor and dean: events 6300-6399, category <c>Crux.Placement</c>.</summary>
+/// <summary>The log of proctor and dean: events 6300-6399 and 6700-6799, category <c>Crux.Placement</c>.</summary>
 internal sealed partial class PlacementReporter(ILoggerFactory loggers)
 {
     private readonly ILogger _logger = loggers.CreateLogger("Crux.Placement");
@@ -27,4 +27,10 @@ internal sealed partial class PlacementReporter(ILoggerFactory loggers)
 
     [LoggerMessage(EventId = 6307, Level = LogLevel.Debug, Message = "Picket did not take a request for {Id}, which will be repeated: {Problem}")]
     public partial void PicketUnavailable(string id, string problem);
+
+    [LoggerMessage(EventId = 6700, Level = LogLevel.Warning, Message = "{Id} keeps its old files for now: {Problem}")]
+    public partial void FilesDelayed(string id, string problem);
+
+    [LoggerMessage(EventId = 6701, Level = LogLevel.Information, Message = "Operator {Name} runs 'crux {Command}' on this node.")]
+    public partial void Commanded(string name, string command);
 }

@@ -117,12 +117,7 @@ public sealed class ParserTests
     }
 
     [Theory]
-    [InlineData("run a1 { image \"x\" }")]
-    [InlineData("run a1 { volume data at \"/data\" }")]
-    [InlineData("run a1 { uses web1 as 127.0.0.1:8080 }")]
-    [InlineData("run a1 { on change signal HUP }")]
-    [InlineData("once migrate1 after 1 of db3 {\n  retry 3\n}")]
-    [InlineData("every \"0 2 * * *\" run backup1")]
+    [InlineData("run a1 { envoy e1 }")]
     public void Words_of_later_versions_are_refused_as_not_supported(string text) => Assert.EndsWith("is not supported yet.", Assert.Single(KhanList.Read(text).Errors).Message);
 
     [Theory]
@@ -148,7 +143,7 @@ public sealed class ParserTests
     [InlineData("run a1 x100001", "can't be a count")]
     [InlineData("run crux.steward", "can't be the name")]
     [InlineData("let a = all\n{ cpu 1 }", "Only a 'run' statement")]
-    [InlineData("}", "Expected 'run' or 'let'")]
+    [InlineData("}", "Expected 'run', 'once', 'every' or 'let'")]
     public void A_mistake_is_named(string text, string expected) => Assert.Contains(expected, Assert.Single(KhanList.Read(text).Errors).Message);
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class ArtifactTests
         var good = lab.Pack(("a=b", "#!/bin/sh\necho good; cat data\n"u8.ToArray()), ("data", "beside it\n"u8.ToArray()));
         var bad = lab.Pack(("a=b", "#!/bin/sh\necho bad\n"u8.ToArray()));
         var spec = Exec("a", "a=b").With(it => (it.Artifact, it.Restart) = (ChecksumOf(good), RestartPolicy.Never));
-        var refused = await Assert.ThrowsAsync<InstanceRefusedException>(() => lab.Picket.StartAsync(spec, bad, Cancel));
+        var refused = await Assert.ThrowsAsync<InstanceRefusedException>(() => lab.Picket.StartAsync(spec, [bad], Cancel));
         Assert.Contains($"has the checksum {ChecksumOf(bad)}", refused.Message, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(lab.LauncherFolder, "artifacts")));
         Assert.Equal("good\nbeside it\n", (await lab.RunAsync(spec, InstancePhase.Exited, good)).LastOutput);
@@ -29,7 +29,7 @@ public sealed class ArtifactTests
         var ended = await Task.WhenAll(Enumerable.Range(0, 24).Select(async i =>
         {
             var archive = lab.Pack(("sh", program), ($"file{i}", []));
-            await lab.Picket.StartAsync(Exec($"a{i}", "sh", "-c", "true").With(it => (it.Artifact, it.Restart) = (ChecksumOf(archive), RestartPolicy.Never)), archive, Cancel);
+            await lab.Picket.StartAsync(Exec($"a{i}", "sh", "-c", "true").With(it => (it.Artifact, it.Restart) = (ChecksumOf(archive), RestartPolicy.Never)), [archive], Cancel);
             return await lab.WhenAsync($"a{i}", status => status.LastExit.Length > 0);
         }));
         Assert.All(ended, status => Assert.Equal(("exit code 0", ""), (status.LastExit, status.LastOutput)));

@@ -27,7 +27,7 @@ public sealed class LauncherServiceTests : IDisposable
         Assert.Equal(0, await ExitCodeAsync(first));
 
         Start(Command);
-        await UntilAsync(async () => await Record.ExceptionAsync(() => lab.Picket.StartAsync(Sleeper("b"), null, Cancel)) is null, "the second launcher");
+        await UntilAsync(async () => await Record.ExceptionAsync(() => lab.Picket.StartAsync(Sleeper("b"), [], Cancel)) is null, "the second launcher");
         Assert.Equal(before.Pid, (await lab.ListAsync())[0].Pid);
         Assert.False(Directory.Exists(Launcher.FolderOf(lab.Context.Options.StateDirectory)), "The node starts no launcher of its own.");
         Assert.Equal(0, await ExitCodeAsync(Start([.. Command, "--stop-all"])));

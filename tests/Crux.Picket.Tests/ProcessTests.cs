@@ -102,7 +102,7 @@ public sealed class ProcessTests
             (Sleeper("x").WithVariable("A", new string('a', SpecRules.MaxSpecBytes)), "KiB"),
         })
         {
-            var refused = await Assert.ThrowsAsync<InstanceRefusedException>(() => lab.Picket.StartAsync(spec, archive, Cancel));
+            var refused = await Assert.ThrowsAsync<InstanceRefusedException>(() => lab.Picket.StartAsync(spec, archive is null ? [] : [archive], Cancel));
             Assert.Contains(reason, refused.Message, StringComparison.Ordinal);
         }
         Assert.Equal("first", Assert.Single(await lab.ListAsync()).Id);
@@ -114,7 +114,7 @@ public sealed class ProcessTests
     {
         await using var lab = await StartAsync();
         await lab.Flock.StartNodeAsync(2);
-        await Task.WhenAll(Enumerable.Range(0, 30).Select(i => lab.PicketOf(1 + (i % 2)).StartAsync(Sleeper($"s{i / 2}").WithPort(), null, Cancel)));
+        await Task.WhenAll(Enumerable.Range(0, 30).Select(i => lab.PicketOf(1 + (i % 2)).StartAsync(Sleeper($"s{i / 2}").WithPort(), [], Cancel)));
         var (first, second) = (await lab.ListAsync(1), await lab.ListAsync(2));
         var ports = first.Concat(second).Select(status => status.Ports["http"]).ToHashSet();
         var ephemeral = (await File.ReadAllTextAsync("/proc/sys/net/ipv4/ip_local_port_range", Cancel)).Split('\t').Select(it => int.Parse(it, CultureInfo.InvariantCulture)).ToList();
@@ -143,7 +143,7 @@ public sealed class ProcessTests
         await using var lab = await StartAsync();
         for (var i = 0; i < InstanceTable.MaxStopped + 2; i++)
         {
-            await lab.Picket.StartAsync(Sleeper($"s{i}").With(spec => spec.Exclusive = true), null, Cancel);
+            await lab.Picket.StartAsync(Sleeper($"s{i}").With(spec => spec.Exclusive = true), [], Cancel);
             await lab.Picket.StopAsync($"s{i}", Cancel);
             await lab.WhenAsync($"s{i}", InstancePhase.Stopped);
         }

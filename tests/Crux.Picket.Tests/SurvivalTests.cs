@@ -112,7 +112,7 @@ public sealed class SurvivalTests
     public async Task Killing_all_also_ends_a_launcher_that_is_still_starting()
     {
         await using var lab = await StartAsync();
-        var starting = lab.Picket.StartAsync(Sleeper("a"), null, Cancel);
+        var starting = lab.Picket.StartAsync(Sleeper("a"), [], Cancel);
         await UntilAsync(() => LauncherLog.IsInUse(lab.LauncherFolder), "the node to start a launcher");
         await lab.Flock.CrashAsync(1);
         await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
@@ -183,7 +183,7 @@ public sealed class SurvivalTests
             socket.Shutdown(SocketShutdown.Send);
             try
             {
-                return (await Wire.ReadReplyAsync(stream, Cancel)).Problem;
+                return (await Wire.ReadAsync(Reply.Parser, stream, Wire.MaxReplyBytes, Cancel)).Problem;
             }
             catch (IOException)
             {

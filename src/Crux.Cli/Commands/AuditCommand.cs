@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Json;
+using Crux.Cli.Placement;
 using Crux.Cli.Text;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Trust;
@@ -36,8 +37,9 @@ internal static class AuditCommand
         var names = read.Exists(it => it.Order is { } order && NamesNodes(order)) ? await NodeNames.KnownAsync(node, cancellationToken) : [];
         var overruled = RuleHistory.FindOverruled(read.Select(it => it.Order).OfType<OperatorOrder>()).ToHashSet();
         var orders = read.Select(it => Read(it.TakenUnixMs, it.Order, signatures, overruled, names)).ToList();
+        var (commands, unread) = await CommandAudit.ReadAsync(run, node, signatures, cancellationToken);
         run.Answer(
-            () => new AuditJson(orders, reply.Problem),
+            () => new AuditJson(orders, reply.Problem, commands),
             terminal =>
             {
                 if (orders.Count == 0)
@@ -49,11 +51,13 @@ internal static class AuditCommand
                 foreach (var order in orders)
                     table.Add(order.TakenAt, $"{order.Sequence}", order.Verified ? new Cell(order.SignedBy, Tone.Good) : new Cell("not by us", Tone.Bad), new Cell(order.Kind, Tone.Strong), Shown(order));
                 table.Write(terminal);
+                CommandAudit.Write(terminal, commands);
             });
         run.Warn(reply.Problem);
+        run.Warn(unread);
         if (isDisputed)
             run.Warn($"The node names the root key {claimed.Root}, but {keyPath} has recorded another, so no order is verified. Compare 'crux operator list' on other members.");
-        return orders.TrueForAll(order => order.Verified) ? ExitCode.Ok : ExitCode.No;
+        return orders.TrueForAll(order => order.Verified) && commands.TrueForAll(command => command.Verified) ? ExitCode.Ok : ExitCode.No;
     }
 
     private static AuditOrderJson Read(long takenUnixMs, OperatorOrder? order, OrderSignatures signatures, HashSet<OperatorOrder> overruled, Dictionary<NodeId, string> names) => order is null

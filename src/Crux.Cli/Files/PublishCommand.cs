@@ -10,21 +10,23 @@ internal static class PublishCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var path = UnsetVariable.Refuse(new Argument<string>("PATH") { Description = "An executable, a script, a directory, a tar(.gz) archive, or the URL of a file" });
+        var path = UnsetVariable.Refuse(new Argument<string>("PATH") { Description = "An executable, a script, a directory, a tar(.gz) archive, a container image, or the URL of a file" });
         var url = new UrlOptions();
         var instance = InstanceOption("--as", "Its instance name: api, underscore, version");
         instance.Required = true;
         var exec = UnsetVariable.Refuse(new Option<string?>("--exec") { Description = "The program inside PATH, if there are several", HelpName = "RELATIVE-PATH" });
         var function = UnsetVariable.Refuse(new Option<string?>("--function") { Description = "For a plugin, its method with [CruxService]", HelpName = "Namespace.Type.Method" });
+        var arch = UnsetVariable.Refuse(new Option<string?>("--arch") { Description = "For an image with several architectures: x64 or arm64. Default: this machine's", HelpName = "ARCH" });
         var command = new TaughtCommand("publish", "Stores a program on three nodes under an instance name.")
         {
             Arguments = { path },
-            Options = { instance, exec, function, url.Sum, url.Endpoint, url.Ca },
+            Options = { instance, exec, function, arch, url.Sum, url.Endpoint, url.Ca },
             Examples =
             [
                 ("crux publish ./out --as galumph2_3", "the output of 'dotnet publish'"),
                 ("crux publish web.tar.gz --as web_1 --exec bin/web", "one program of several"),
                 ("crux publish ./out --as ntp_2 --function Ntp.Server.Run", "a plugin"),
+                ("crux publish docker://registry.example/db:17 --as db_17", "an image"),
             ],
         };
         OperatorOrders.NeedKey(command, options);
@@ -32,10 +34,11 @@ internal static class PublishCommand
         {
             var (parsed, source) = (run.Parsed, run.Parsed.GetValue(path)!);
             Task<Publication> PublishAsync(string local) =>
-                Publisher.RunAsync(run, node, parsed.GetValue(options.OperatorKey)!, local, parsed.GetValue(instance)!, parsed.GetValue(exec), parsed.GetValue(function), token);
-            if (!UrlOptions.IsUrl(source) && parsed.GetValue(url.Sum) is not null)
+                Publisher.RunAsync(run, node, parsed.GetValue(options.OperatorKey)!, local, parsed.GetValue(instance)!, parsed.GetValue(exec), parsed.GetValue(function), parsed.GetValue(arch), token);
+            var isUrl = UrlOptions.IsUrl(source) && !Images.LocalImage.IsReference(source);
+            if (!isUrl && parsed.GetValue(url.Sum) is not null)
                 throw new Failure(ExitCode.Usage, "--sha256 is only for a URL.");
-            return Answer(run, await (UrlOptions.IsUrl(source) ? PublishUrlAsync(run, node, await url.ReadAsync(run, source, token), PublishAsync, token) : PublishAsync(source)));
+            return Answer(run, await (isUrl ? PublishUrlAsync(run, node, await url.ReadAsync(run, source, token), PublishAsync, token) : PublishAsync(source)));
         });
     }
 

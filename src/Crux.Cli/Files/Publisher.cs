@@ -1,3 +1,4 @@
+using Crux.Cli.Images;
 using Crux.Cli.Text;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
@@ -18,14 +19,17 @@ internal static class Publisher
     /// <exception cref="Failure">It can't be published; the message says what to do.</exception>
     public static async Task<MusterRecord> PublishAsync(
         CommandRun run, NodeConnection node, string keyPath, string path, InstanceName instance, string? exec, string? function, CancellationToken cancellationToken) =>
-        (await RunAsync(run, node, keyPath, path, instance, exec, function, cancellationToken)).Record;
+        (await RunAsync(run, node, keyPath, path, instance, exec, function, arch: null, cancellationToken)).Record;
 
     /// <summary>The same as <see cref="PublishAsync"/>, with what happened.</summary>
     public static async Task<Publication> RunAsync(
-        CommandRun run, NodeConnection node, string keyPath, string path, InstanceName instance, string? exec, string? function, CancellationToken cancellationToken)
+        CommandRun run, NodeConnection node, string keyPath, string path, InstanceName instance, string? exec, string? function, string? arch, CancellationToken cancellationToken)
     {
-        if (!Path.Exists(path))
-            throw new Failure(ExitCode.Refused, $"There is nothing at {path}. Name a program, its directory or its tar(.gz) archive.");
+        var isImage = LocalImage.Is(path);
+        if (isImage ? (exec ?? function) is not null : arch is not null)
+            throw new Failure(ExitCode.Usage, isImage ? "An image names its own program. For another one, use 'image' and 'exec' in the list." : "--arch is only for a container image.");
+        if (!isImage && !Path.Exists(path))
+            throw new Failure(ExitCode.Refused, $"There is nothing at {path}. Name a program, its directory or its tar(.gz) archive. An image in a registry starts with docker://.");
         using var key = OperatorOrders.Read(keyPath);
         var flock = (await node.GetAuthorityAsync(cancellationToken)).Reply;
         DemandRole(flock, key, keyPath);
@@ -33,13 +37,24 @@ internal static class Publisher
 
         using var build = exec is null ? await ProjectBuild.TryRunAsync(path, run.Terminal, cancellationToken) : null;
         using var progress = new ProgressLine(run.Terminal);
-        var (entryPoint, packed) = await PackAsync(build?.Folder ?? path, keyPath, instance, exec, function, progress, cancellationToken);
+        using var image = isImage ? new LocalImage() : null;
+        var (entryPoint, packed) = image is null ? await PackAsync(path, keyPath, instance, exec, function, progress, cancellationToken) : default;
         using var upload = packed;
-        var record = entryPoint.ToRecord(flock.Flock, instance, Path.GetFileName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(path))), upload.Checksum, upload.SizeBytes);
+        var filename = Path.GetFileName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)));
+        var record = image is null
+            ? entryPoint.ToRecord(flock.Flock, instance, filename, upload.Checksum, upload.SizeBytes)
+            : new MusterRecord(await LoadAsync(image, path, arch, progress, cancellationToken))
+            {
+                Horde = flock.Flock,
+                Api = instance.Api,
+                Instance = instance.ToString(),
+                Filename = filename,
+                PublishedUnixMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
+            };
         if (existing is not null && MusterRules.FindConflict(existing, record) is { } conflict)
             throw new Failure(ExitCode.Refused, conflict);
 
-        var holders = await upload.SendAsync(run, node, FileMarks.None, progress, cancellationToken);
+        var holders = await (image?.SendAsync(run, node, progress, cancellationToken) ?? upload.SendAsync(run, node, FileMarks.None, progress, cancellationToken));
         var reply = await SignAsync(node, key, record, cancellationToken);
         return new Publication(record, reply.Created, holders, reply.Removed);
     }
@@ -58,6 +73,19 @@ internal static class Publisher
     {
         if (!flock.OperatorKey.Span.SequenceEqual(key.PublicKey) && OperatorOrders.RosterOf(flock).Find(OperatorRoster.KeyOf(key.PublicKey)) is not { Role: >= OperatorRole.Operate })
             throw new Failure(ExitCode.Refused, $"Publishing needs an operator of {flock.Bloc}/{flock.Flock} with the role operate, and {keyPath} is not the key of one. See 'crux operator list'.");
+    }
+
+    private static async Task<MusterRecord> LoadAsync(LocalImage image, string source, string? arch, ProgressLine progress, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await image.LoadAsync(source, arch, progress, cancellationToken);
+            return image.Record;
+        }
+        catch (Exception problem) when (LocalImage.IsFault(problem))
+        {
+            throw new Failure(ExitCode.Refused, $"The image {source} can't be published. {problem.Message}");
+        }
     }
 
     private static async Task<(EntryPoint, Upload)> PackAsync(

@@ -31,15 +31,15 @@ internal static class KhanCommand
 
     private static int Check(CommandRun run, List<ListFile> files)
     {
-        run.Answer(() => new KhanCheckJson([.. files.SelectMany(file => file.List.Errors.Select(error => KhanErrorJson.Of(file.Path, error)))]), terminal =>
+        run.Answer(() => new KhanCheckJson([.. files.SelectMany(file => file.Errors.Select(error => KhanErrorJson.Of(file.Path, error)))]), terminal =>
         {
             foreach (var file in files)
             {
-                file.WriteErrors(terminal, file.List.Errors);
-                terminal.Out.WriteLine($"{file.Path}: {(file.List.Errors.Count > 0 ? PlacementText.Count(file.List.Errors.Count, "error") : $"ok, {PlacementText.Count(file.List.Services.Count, "service")}")}");
+                file.WriteErrors(terminal, file.Errors);
+                terminal.Out.WriteLine($"{file.Path}: {(file.Errors.Count > 0 ? PlacementText.Count(file.Errors.Count, "error") : $"ok, {PlacementText.Count(file.List.Services.Count, "service")}")}");
             }
         });
-        return files.Exists(file => file.List.Errors.Count > 0) ? ExitCode.No : ExitCode.Ok;
+        return files.Exists(file => file.Errors.Count > 0) ? ExitCode.No : ExitCode.Ok;
     }
 
     private static int Format(CommandRun run, List<ListFile> files, bool onlyCheck)

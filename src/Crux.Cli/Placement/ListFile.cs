@@ -1,8 +1,10 @@
 using Crux.Cli.Files;
+using Crux.Cli.Images;
 using Crux.Khan;
 using Crux.Placement;
 using Crux.Placement.Lists;
 using Crux.Placement.Muster;
+using Crux.Store;
 
 namespace Crux.Cli.Placement;
 
@@ -10,7 +12,15 @@ namespace Crux.Cli.Placement;
 /// <param name="Path">What error messages call it.</param>
 internal sealed record ListFile(string Path, string Name, string Text)
 {
+    /// <summary>Leaves room for the signature in a value of group info.</summary>
+    private const int MaxBodyBytes = InfoLimits.MaxValueBytes - 1024;
+
     public KhanList List { get; } = KhanList.Read(Text);
+
+    /// <summary>Those of its templates and time zones included.</summary>
+    public IReadOnlyList<KhanError> Errors => [.. List.Errors, .. Surroundings.Errors];
+
+    private ListSurroundings Surroundings => field ??= new(Path, List);
 
     /// <exception cref="Failure">The file can't be read.</exception>
     public static ListFile Read(string path) => KhanFile.TryRead(path, out var text, out var problem)
@@ -36,15 +46,16 @@ internal sealed record ListFile(string Path, string Name, string Text)
     /// <param name="keyPath">The key that will sign it, and by which the muster records are checked; null for a preview.</param>
     public async Task<ListBody> ResolveAsync(PlacementClient client, string? keyPath, CancellationToken cancellationToken)
     {
-        Demand(client.Run, List.Errors);
+        Demand(client.Run, Errors);
         if (!NameRules.Holds(Name))
             throw new Failure(ExitCode.Usage, $"A list is named after its file, and '{Name}' can't be a name. Rename the file: use {NameRules.InWords}.");
         // More likely a truncated file than a wish to stop everything.
         if (List.Services.Count == 0)
             throw new Failure(ExitCode.No, $"{Path} has no 'run' statement; nothing was changed. To stop all that the list runs, use 'crux delete {Name}'.");
-        var body = new ListBody { Version = ListFormat.Version, Name = Name, Source = Text };
+        var body = new ListBody { Version = ListFormat.Version, Name = Name, Source = Text, Templates = { Surroundings.Templates } };
+        var images = new ListImages(client, this, keyPath);
         var errors = new List<KhanError>();
-        foreach (var service in List.Services.Where(service => !service.Program.IsInstalled))
+        foreach (var service in List.Services.Where(service => service.Program is { IsInstalled: false, Image: null or "" }))
         {
             var wanted = service.Instance?.ToString() ?? service.Name;
             if (await FindAsync(client.Node, keyPath, wanted, cancellationToken) is { } record && record.Api == service.Name)
@@ -57,7 +68,11 @@ internal sealed record ListFile(string Path, string Name, string Text)
                 : "For a program that is installed on the nodes, give 'exec' an absolute path. A relative one is looked for in what was published."));
         }
         Demand(client.Run, [.. errors.OrderBy(error => error.Line)]);
-        return body;
+        foreach (var service in List.Services.Where(service => service.Program.Image is { Length: > 0 }))
+            body.Artifacts.Add(await images.ResolveAsync(service, cancellationToken));
+        return body.CalculateSize() <= MaxBodyBytes
+            ? body
+            : throw new Failure(ExitCode.No, $"{Path} and its templates are larger than {MaxBodyBytes >> 10} KiB together; nothing was changed. Split the list, or publish large files.");
     }
 
     private static async Task<MusterRecord?> FindAsync(NodeConnection node, string? keyPath, string wanted, CancellationToken cancellationToken)
@@ -65,6 +80,6 @@ internal sealed record ListFile(string Path, string Name, string Text)
         if (keyPath is not null)
             return await MusterLookup.FindAsync(node, keyPath, wanted, cancellationToken);
         var filter = InstanceName.TryParse(wanted, out _, out _) ? new ListMusterRequest { Instance = wanted } : new ListMusterRequest { Api = wanted };
-        return (await MusterLookup.ListAsync(node, filter, cancellationToken)).Select(it => it.Record).MaxBy(record => InstanceName.Parse(record.Instance));
+        return (await MusterLookup.ListAsync(node, filter, cancellationToken)).Select(it => it.Record).Where(record => !MusterRules.NeedsApproval(record)).MaxBy(record => InstanceName.Parse(record.Instance));
     }
 }

@@ -46,7 +46,7 @@ internal static class LogsCommand
     }
 
     // 'web1_2.0' is a version, so only a name that has no version can carry an index.
-    private static (string Service, int? Index) Split(string name) =>
+    public static (string Service, int? Index) Split(string name) =>
         name.LastIndexOf('.') is > 0 and var dot && int.TryParse(name.AsSpan(dot + 1), out var index) && !InstanceName.TryParse(name[..dot], out _, out _) ? (name[..dot], index) : (name, null);
 
     private static async Task<int> ShowAsync(PlacementClient client, LogRequest request, int? index, bool withTimes, CancellationToken cancellationToken)

@@ -4,7 +4,10 @@ namespace Crux.Cli.Placement;
 
 /// <summary>The JSON answers of the commands in this folder.</summary>
 [JsonSerializable(typeof(ChangeJson))]
+[JsonSerializable(typeof(ConnectJson))]
+[JsonSerializable(typeof(ExecJson))]
 [JsonSerializable(typeof(ExplanationJson))]
+[JsonSerializable(typeof(JobsJson))]
 [JsonSerializable(typeof(KhanCheckJson))]
 [JsonSerializable(typeof(KhanFormatJson))]
 [JsonSerializable(typeof(ListsJson))]
@@ -12,4 +15,5 @@ namespace Crux.Cli.Placement;
 [JsonSerializable(typeof(PlanJson))]
 [JsonSerializable(typeof(PsJson))]
 [JsonSerializable(typeof(UpdatesJson))]
+[JsonSerializable(typeof(VolumesJson))]
 internal sealed partial class PlacementJson : JsonSerializerContext;

@@ -12,6 +12,8 @@ internal sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
     /// <summary>For the one service that the state has.</summary>
     public WaitVerdict OfUpdate(PlacementState state)
     {
+        if (state.Services is [{ Job: not null } job])
+            return new WaitVerdict(true, $"the next run of {job.Name} uses {job.Instance}") { ShowsInstances = false };
         if (state.Services is not [{ Rollout: { } rollout } service])
             return new WaitVerdict(false, "") { Problem = "No list runs the service any more. See 'crux lists'." };
         _numbers.TryAdd(service.Name, rollout.Summary.Number);

@@ -55,7 +55,8 @@ internal static class UpdateCommand
         var (list, running) = (await client.GetListsAsync("", cancellationToken)).SelectMany(it => it.Instances.Select(instance => (it, InstanceName.Parse(instance)))).FirstOrDefault(it => it.Item2.Api == name);
         if (list is null)
             throw new Failure(ExitCode.No, $"No list runs '{name}'. {(InstanceName.TryParse(name, out var meant, out _) ? $"Did you mean 'crux update {meant.Api} --to {name}'?" : "'crux lists' shows what the lists run.")}");
-        var published = (await MusterLookup.ListAsync(client.Node, new ListMusterRequest { Api = name }, cancellationToken)).Select(it => InstanceName.Parse(it.Record.Instance)).OrderDescending().ToList();
+        var published = (await MusterLookup.ListAsync(client.Node, new ListMusterRequest { Api = name }, cancellationToken))
+            .Where(it => !MusterRules.NeedsApproval(it.Record)).Select(it => InstanceName.Parse(it.Record.Instance)).OrderDescending().ToList();
         var wanted = Choose(running, to, published);
         var record = await MusterLookup.FindAsync(client.Node, keyPath, wanted.ToString(), cancellationToken) ?? throw new Failure(ExitCode.No, $"{wanted} was just removed. See 'crux muster {name}'.");
         var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;

@@ -29,10 +29,16 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
     {
         if (state.Services.Count < expected)
             return new WaitVerdict(false, "") { Problem = "Proctor does not have these services: the list was changed meanwhile, or the leader's fulcrum is too old to read it. See 'crux lists'." };
-        var names = state.Services.Select(service => service.Name).ToHashSet();
+        // A 'once' job is waited for, and an 'every' job is not.
+        var (services, jobs) = (state.Services.Where(service => service.Job is null).ToList(), state.Services.Where(service => service.Job?.Record.Schedule == "").ToList());
+        var names = services.Select(service => service.Name).ToHashSet();
         var instances = state.Instances.Where(instance => instance.List != InstanceStates.LocalList).ToList();
-        var (ready, wanted, old) = (state.Services.Sum(service => service.Ready), state.Services.Sum(service => service.Wanted), instances.Count(instance => instance.Outdated));
-        var verdict = new WaitVerdict(ready == wanted && old == 0, $"{ready} of {wanted} serving{(old > 0 ? $", {old} to stop" : "")}");
+        var (ready, wanted, old) = (services.Sum(service => service.Ready), services.Sum(service => service.Wanted), instances.Count(instance => instance.Outdated));
+        var open = jobs.FindAll(job => !job.Job.Record.Succeeded);
+        var progress = $"{ready} of {wanted} serving{(jobs.Count > 0 ? $", {jobs.Count - open.Count} of {PlacementText.Count(jobs.Count, "job")} finished" : "")}{(old > 0 ? $", {old} to stop" : "")}";
+        var verdict = new WaitVerdict(ready == wanted && old + open.Count == 0, progress) { HasOwnDeadline = open.Exists(job => instances.Exists(it => it.Name == job.Name)) };
+        if (open.Find(job => job.Job.Record.Runs is [{ Failure.Length: > 0 }, ..]) is { } failed)
+            return verdict with { Problem = JobCommands.FailureOf(failed.Name, failed.Job.Record.Runs[0]) };
         // One crash is forgiven, since the restart may cure it.
         if (instances.Find(it => !it.Outdated && names.Contains(it.Name) && it is { State: InstanceStates.Failed } or { State: InstanceStates.Backoff, Status.Restarts: > 0 }) is { } crashed)
             return verdict with { Crashed = crashed, Problem = $"{PlacementText.Label(crashed)} on {crashed.Node} does not stay up: {crashed.Status.LastExit}. See 'crux logs {crashed.Name}'." };

@@ -79,7 +79,7 @@ internal sealed class Waiting(string until)
                 if (verdict.IsDone)
                     terminal.Out.WriteLine($"Done: {verdict.Progress}.");
             });
-            foreach (var service in state.Services.Where(service => service.Wanted == 0))
+            foreach (var service in state.Services.Where(service => service is { Wanted: 0, Job: null }))
                 run.Warn($"{service.Name} has no instance, because its count is 0 or its set has no node. See 'crux why {service.Name}'.");
             return verdict.IsDone ? ExitCode.Ok : run.Fail(ExitCode.No, verdict.Problem!);
         }
@@ -110,7 +110,7 @@ internal sealed class Waiting(string until)
                 sinceProgress.Restart();
             if (sinceProgress.Elapsed > limit)
                 return (state, verdict with { Problem = $"No progress for {SpanText.Brief(limit)}: {verdict.Progress}. {verdict.Problem ?? (obstacle.Length > 0 ? obstacle : WaitVerdict.Stall(state))}" });
-            var showsLadders = ladders.IsPossible && verdict.HasOwnDeadline;
+            var showsLadders = ladders.IsPossible && verdict.HasOwnDeadline && verdict.Rollouts.Count > 0;
             ladders.Show(showsLadders ? verdict.Rollouts.SelectMany(RolloutText.Ladder) : []);
             if (!showsLadders)
                 progress.Show(string.Join("; ", verdict.Rollouts.Select(service => service.Rollout.WaitsFor).Where(text => text.Length > 0).Prepend(verdict.Progress)));

@@ -35,12 +35,14 @@ internal static class WhyCommand
     private static void Write(Terminal terminal, PlacementState state, ServiceState service)
     {
         terminal.Out.WriteLine(new Cell($"{service.Statement}    (list '{service.List}', runs {service.Instance})", Tone.Strong).For(terminal));
-        terminal.Out.WriteLine($"{service.Ready} of {service.Wanted} serving{(service.Unplaced > 0 ? $"; no node can take {service.Unplaced}" : "")}.\n");
+        terminal.Out.WriteLine(service is { Job: not null, Wanted: 0 }
+            ? $"It is a job, and needs no instance now. See 'crux jobs {service.Name}'.\n"
+            : $"{service.Ready} of {service.Wanted} {(service.Job is null ? "serving" : "finished")}{(service.Unplaced > 0 ? $"; no node can take {service.Unplaced}" : "")}.\n");
         var left = (int)state.Nodes;
         var table = new TextTable("REMOVED", "LEFT", "RULE");
         table.Add("", $"{left}", "all nodes");
         foreach (var rule in service.Rules)
-            table.Add($"{rule.Removed}", $"{left -= rule.Removed}", rule.Rule);
+            table.Add($"{rule.Removed}", $"{left = Math.Max(0, left - rule.Removed)}", rule.Rule);
         table.Write(terminal);
         if (service.WaitsFor.Length > 0)
             terminal.Out.WriteLine("\n" + new Cell($"It waits for {service.WaitsFor.TrimEnd('.')}.").Text);

@@ -34,6 +34,7 @@ internal sealed class NodeFlags
     private readonly Option<TimeSpan?> _keyPeriod = new("--key-period") { Description = "How often processes rotate their keys, such as 12h. Default: 1d.", HelpName = "TIME", CustomParser = ReadPeriod };
     private readonly Option<string?> _identities = new("--identities") { Description = "The file that maps local users and cgroups to service names. Default: /etc/crux/identities, if it is there.", HelpName = "PATH" };
     private readonly Option<string?> _list = new("--list") { Description = "A khan file that this node runs by itself, with or without a flock. Default: none.", HelpName = "FILE" };
+    private readonly Option<string?> _dns = new("--dns") { Description = "Answer DNS queries for API.crux on this loopback address. Default: off.", HelpName = "ADDRESS:PORT" };
     private readonly Option<string?> _launcher = new("--launcher") { Description = "The folder of a launcher that runs as its own service. Default: the node starts one when needed.", HelpName = "DIRECTORY" };
 
     private readonly Option<string?> _socketRole = new("--socket-role") { Description = "The role of root on the local socket: view, operate or trust. Default: trust.", HelpName = "ROLE" };
@@ -55,7 +56,7 @@ internal sealed class NodeFlags
     /// <summary>Adds all flags to a command.</summary>
     public void AddTo(Command command)
     {
-        foreach (var option in (Option[])[_flock, _bloc, _flockFile, _address, _port, _range, _contact, _name, _rack, _state, _socket, _list, _launcher, _identities, _socketRole, _socketGroupRole, _keyPeriod,
+        foreach (var option in (Option[])[_flock, _bloc, _flockFile, _address, _port, _range, _contact, _name, _rack, _state, _socket, _list, _launcher, _dns, _identities, _socketRole, _socketGroupRole, _keyPeriod,
             _offer, .. _fileFlags.Select(it => it.Flag), _config])
             command.Add(option);
     }
@@ -89,6 +90,7 @@ internal sealed class NodeFlags
         Set("List", parsed.GetValue(_list));
         Set("Launcher", parsed.GetValue(_launcher));
         Set("Identities", parsed.GetValue(_identities));
+        Set("Dns", parsed.GetValue(_dns));
         Set("SocketRole", parsed.GetValue(_socketRole));
         Set("SocketGroupRole", parsed.GetValue(_socketGroupRole));
         Set("KeyPeriod", parsed.GetValue(_keyPeriod)?.ToString());

@@ -30,14 +30,41 @@ public sealed record ProgramSettings
     /// <summary>The time from SIGTERM to SIGKILL.</summary>
     public TimeSpan StopWithin { get; init; }
 
+    /// <summary>The signal that takes the place of SIGTERM.</summary>
+    public int StopSignal { get; init; }
+
     /// <summary>Whether two instances must never run at once.</summary>
     public bool IsExclusive { get; init; }
 
     /// <summary>How a new version replaces the running one.</summary>
     public UpdatePolicy Update { get; init; } = new();
 
+    /// <summary>A registry reference or a path; empty for the published image, and null without an <c>image</c> line.</summary>
+    public string? Image { get; init; }
+
+    /// <summary>Volumes, each with its path in the container if the line names one.</summary>
+    public IReadOnlyList<(string Name, string Path)> Volumes { get; init; } = [];
+
+    /// <summary>Files to render, each with the path of its template.</summary>
+    public IReadOnlyList<(string Path, string Source)> Files { get; init; } = [];
+
+    /// <summary>The signal for a changed file; 0 for none, and null to replace the instance.</summary>
+    public int? ChangeSignal { get; init; }
+
+    /// <summary>Local ports that lead to other services.</summary>
+    public IReadOnlyList<(string Service, NetAddress Address)> Uses { get; init; } = [];
+
+    /// <summary>Whether it runs to completion, as <c>once</c> and <c>every</c> do.</summary>
+    public bool IsJob { get; init; }
+
+    /// <summary>How often a failed process of a job is started again.</summary>
+    public int Retries { get; init; }
+
+    /// <summary>How long one run of a job may take.</summary>
+    public TimeSpan RunLimit { get; init; }
+
     /// <summary>Whether the program is installed on the machines, so that nothing needs to be published.</summary>
-    public bool IsInstalled => Executable is ['/', ..];
+    public bool IsInstalled => Image is null && Executable is ['/', ..];
 
     /// <summary>The port numbers that the statement fixes.</summary>
     public IEnumerable<int> FixedPorts => Ports.Select(port => port.Number).Where(number => number > 0);

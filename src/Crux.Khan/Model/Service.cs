@@ -1,6 +1,6 @@
 namespace Crux.Khan.Model;
 
-/// <summary>One <c>run</c> statement: what should run, how many times, and where.</summary>
+/// <summary>One <c>run</c>, <c>once</c> or <c>every</c> statement: what should run, how many times, and where.</summary>
 public sealed record Service
 {
     /// <summary>The api, such as <c>ntp2</c>. A flock has one service of each name.</summary>
@@ -41,6 +41,12 @@ public sealed record Service
 
     /// <summary>What must be serving before an instance starts.</summary>
     public IReadOnlyList<Prerequisite> After { get; init; } = [];
+
+    /// <summary>Set for an <c>every</c> job.</summary>
+    public Schedule? Schedule { get; init; }
+
+    /// <summary>Sets that a node must be in because of what the program is. Their text is the rule that <c>crux why</c> shows.</summary>
+    public IReadOnlyList<NodeSet> Needs { get; init; } = [];
 
     /// <summary>The statement's block.</summary>
     public ProgramSettings Program { get; init; } = new();

@@ -14,7 +14,8 @@ public static class ServiceOrder
     public static IReadOnlyList<string>? FindCycle(IReadOnlyList<Service> services) =>
         FindCycle(services, service => service.PlacedAfter()) ?? FindCycle(services, service => service.After.Select(it => it.Service));
 
-    private static List<string>? FindCycle(IReadOnlyList<Service> services, Func<Service, IEnumerable<string>> needs)
+    /// <summary>The same for any kind of dependency.</summary>
+    public static IReadOnlyList<string>? FindCycle(IReadOnlyList<Service> services, Func<Service, IEnumerable<string>> needs)
     {
         var blocked = Sort(services, needs).Blocked;
         if (blocked.Count == 0)

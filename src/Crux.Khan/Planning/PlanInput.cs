@@ -14,6 +14,9 @@ public sealed record PlanInput(IReadOnlyList<Service> Services, IReadOnlyList<Pl
     /// <summary>Nodes that recently refused a service, and get no new instance of it for now.</summary>
     public IReadOnlyList<(string Service, NodeId Node, string Reason)> Refusals { get; init; } = [];
 
+    /// <summary>Instances that can run only on one node, which may be missing, each with the reason in words. They count for statements that have a volume.</summary>
+    public IReadOnlyList<(Slot Slot, string Rule)> Bound { get; init; } = [];
+
     /// <summary>How many instances may be moved only because another node is better; 0 unless the operator asked for a rebalance.</summary>
     public int MaxRebalanceMoves { get; init; }
 }

@@ -12,6 +12,7 @@ public static class Planner
         var sets = new SetEvaluator(nodes);
         var present = input.Present.Where(slot => nodes.Has(slot.Node)).ToLookup(slot => slot.Service);
         var refusals = input.Refusals.Where(refusal => nodes.Has(refusal.Node)).ToLookup(refusal => refusal.Service, refusal => (nodes.IndexOf(refusal.Node), refusal.Reason));
+        var bound = input.Bound.ToLookup(it => it.Slot.Service);
         var services = ServiceOrder.ForPlanning(input.Services);
 
         // What runs reserves its resources first, so that a new service can't push out one that comes later in the order.
@@ -22,7 +23,7 @@ public static class Planner
         foreach (var service in services)
         {
             Reserve(service, -1);
-            var plan = new ServicePlanner(service, nodes, sets, refusals[service.Name]).Plan(present[service.Name], movesLeft);
+            var plan = new ServicePlanner(service, nodes, sets, refusals[service.Name], service.Program.Volumes.Count > 0 ? bound[service.Name] : []).Plan(present[service.Name], movesLeft);
             movesLeft -= plan.Rebalanced;
             sets.Remember(plan);
             plans.Add(plan);

@@ -4,12 +4,15 @@ using Crux.Khan.Model;
 namespace Crux.Khan.Planning;
 
 /// <summary>Plans one service: filters the nodes, keeps the instances that may stay, and places the rest.</summary>
-internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvaluator sets, IEnumerable<(int Node, string Reason)> refusals)
+internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvaluator sets, IEnumerable<(int Node, string Reason)> refusals, IEnumerable<(Slot Slot, string Rule)> bound)
 {
+    private const int MaxVolumesNamed = 10;
+
     private readonly BitArray _allowed = new(nodes.Count, defaultValue: true);
     private readonly List<(string Rule, int Removed)> _rules = [];
     private readonly Occupancy _occupancy = new(service, nodes, sets);
     private readonly Dictionary<int, string> _refusals = refusals.ToDictionary();
+    private readonly Dictionary<int, (Slot Slot, string Rule)> _bound = bound.DistinctBy(it => it.Slot.Index).OrderBy(it => it.Slot.Index).ToDictionary(it => it.Slot.Index);
 
     /// <summary>The node of each index.</summary>
     private readonly SortedDictionary<int, int> _placed = [];
@@ -25,6 +28,9 @@ internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvalua
             Restrict($"on {service.On.Text}", sets.Evaluate(service.On));
         foreach (var set in service.Where)
             Restrict($"where {set.Text}", sets.Evaluate(set));
+        foreach (var set in service.Needs)
+            Restrict(set.Text, sets.Evaluate(set));
+        present = _bound.Values.Select(it => it.Slot).Where(slot => nodes.Has(slot.Node)).Concat(present.Where(slot => !_bound.ContainsKey(slot.Index)));
         var allowed = SetEvaluator.SizeOf(_allowed);
         var wanted = service.On is not null ? allowed : (int)Math.Clamp(sets.Evaluate(service.Count, allowed), service.Min, service.Max);
         foreach (var key in service.Apart.Where(key => key != "node"))
@@ -36,7 +42,7 @@ internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvalua
             Keep(present.Where(slot => slot.Index < wanted));
             PlaceMissing(wanted);
             // To move an exclusive instance interrupts its service.
-            moves = maxMoves > 0 && !service.Program.IsExclusive ? Rebalance(maxMoves) : 0;
+            moves = maxMoves > 0 && service.Program is { IsExclusive: false, IsJob: false, Volumes.Count: 0 } ? Rebalance(maxMoves) : 0;
         }
         else
         {
@@ -44,7 +50,7 @@ internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvalua
             FillEveryNode();
         }
         if (_placed.Count < wanted)
-            ExplainShortfall();
+            ExplainShortfall(wanted);
         return new ServicePlan(service, wanted, [.. _placed.Select(it => new Slot(service.Name, it.Key, nodes[it.Value].Id))], _rules, moves);
     }
 
@@ -69,7 +75,7 @@ internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvalua
         if (_placed.Count == wanted)
             return;
         var picker = new NodePicker(Candidates, nodes, _occupancy);
-        foreach (var index in Enumerable.Range(0, wanted).Where(index => !_placed.ContainsKey(index)))
+        foreach (var index in Enumerable.Range(0, wanted).Where(index => !_placed.ContainsKey(index) && !_bound.ContainsKey(index)))
         {
             if (picker.Place() is not { } node)
                 return;
@@ -82,7 +88,7 @@ internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvalua
         var index = 0;
         foreach (var node in Candidates.Except([.. _placed.Values]).Where(node => _occupancy.FindObstacle(node) is null))
         {
-            while (!_placed.TryAdd(index, node))
+            while (_bound.ContainsKey(index) || !_placed.TryAdd(index, node))
                 index++;
             _occupancy.Add(node);
         }
@@ -109,11 +115,15 @@ internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvalua
         return moves;
     }
 
-    private void ExplainShortfall()
+    private void ExplainShortfall(int wanted)
     {
         var served = service.On is null ? [] : _placed.Values.ToHashSet();
         var obstacles = Enumerable.Range(0, nodes.Count).Where(node => _allowed[node] && !served.Contains(node))
             .Select(node => _refusals.TryGetValue(node, out var reason) ? $"refused by the node: {reason}" : _occupancy.FindObstacle(node));
         _rules.AddRange(obstacles.OfType<string>().CountBy(rule => rule).Select(it => (it.Key, it.Value)));
+        var held = _bound.Where(it => service.On is null && it.Key < wanted && !_placed.ContainsKey(it.Key))
+            .Select(it => it.Value.Rule + (nodes.Has(it.Value.Slot.Node) ? "" : ", which is away")).Take(MaxVolumesNamed).ToList();
+        if (held.Count > 0)
+            _rules.Add((string.Join("; ", held), Math.Max(1, nodes.Count - _rules.Sum(rule => rule.Removed))));
     }
 }

@@ -4,21 +4,22 @@ using Crux.Khan.Model;
 namespace Crux.Khan.Syntax;
 
 /// <summary>Reads one <c>{ … }</c> block.</summary>
-internal sealed class BlockParser(TokenReader tokens)
+internal sealed class BlockParser(TokenReader tokens, bool isJob)
 {
-    private const int MaxPorts = 16, MaxVariables = 256, MaxCores = 1_024;
+    private const int MaxPorts = 16, MaxVariables = 256, MaxCores = 1_024, MaxRetries = 1_000;
     private const long MinMemoryBytes = 4 << 20;
     private const string ExecExample = "exec \"/usr/bin/python3\" \"-m\" \"http.server\" \"${port.http}\"";
 
-    public static readonly string[] Settings = ["exec", "args", "port", "check", "env", "cpu", "memory", "restart", "stop", "exclusive", "update", "deadline", "follow"];
+    public static readonly string[] Settings =
+        ["exec", "args", "image", "port", "check", "env", "volume", "file", "on", "uses", "cpu", "memory", "restart", "retry", "stop", "exclusive", "update", "deadline", "follow"];
 
-    private static readonly string[] LaterSettings = ["image", "volume", "file", "uses", "on", "envoy", "retry"];
     private static readonly string[] CheckKinds = ["http", "tcp", "grpc", "exec"];
 
     private readonly ValueParser _values = new(tokens);
+    private readonly ResourceParser _resources = new(tokens);
     private readonly HashSet<string> _seen = [];
     private readonly List<string> _portNames = [];
-    private ProgramSettings _program = new();
+    private ProgramSettings _program = new() { IsJob = isJob };
 
     /// <param name="isChecked">False skips the block of a statement that was refused as a whole.</param>
     public ProgramSettings Read(bool isChecked)
@@ -28,7 +29,7 @@ internal sealed class BlockParser(TokenReader tokens)
             tokens.Report(open, "Only a 'run' statement has a block.", "Remove the block, or put a 'run' line before it.");
         for (tokens.SkipLineEnds(); !tokens.TryTake("}"); tokens.SkipLineEnds())
         {
-            if (tokens.IsDone || tokens.Next.Is("run") || tokens.Next.Is("let"))
+            if (tokens.IsDone || tokens.Next.Is("run") || tokens.Next.Is("let") || tokens.Next.Is("once") || tokens.Next.Is("every"))
             {
                 tokens.Report(open, "This block is not closed.", "Add a line with } after its last setting.");
                 break;
@@ -41,16 +42,22 @@ internal sealed class BlockParser(TokenReader tokens)
             var meant = Spelling.Closest(use.Text, _portNames);
             tokens.Report(use, $"The block declares no port {use.Quoted}.", meant is null ? $"Add a line: port {use.Text}" : $"Did you mean '{meant}'?");
         }
+        foreach (var use in _values.VolumeUses.Where(use => _program.Volumes.All(volume => volume.Name != use.Text)))
+            tokens.Report(use, $"The block declares no volume {use.Quoted}.", $"Add a line: volume {use.Text}");
         return _program;
     }
 
     private void Setting()
     {
         var word = tokens.Next;
-        if (LaterSettings.Any(word.Is))
-            throw TokenReader.NotSupported(word, word.Is("on") ? "'on change'" : word.Quoted);
+        if (word.Is("envoy"))
+            throw TokenReader.NotSupported(word, word.Quoted);
+        if (isJob && (word.Is("restart") || word.Is("update")))
+            throw new SyntaxException(word, $"A job has no {word.Quoted} setting.", "Remove it. 'retry 3' starts a failed job again, and each run uses the newest statement.");
+        if (!isJob && word.Is("retry"))
+            throw new SyntaxException(word, "Only a job has 'retry'.", "Use 'restart on-failure', or start the statement with 'once'.");
         var setting = Array.Find(Settings, word.Is) ?? throw tokens.Unexpected($"a setting ({string.Join(", ", Settings)}) or '}}'", "memory 128MiB", Settings);
-        if (!_seen.Add(setting) && setting is not ("port" or "env"))
+        if (!_seen.Add(setting) && setting is not ("port" or "env" or "volume" or "file" or "uses"))
             throw new SyntaxException(word, $"The block already has {word.Quoted}.", "Remove one of the two lines.");
         tokens.Take();
         _program = setting switch
@@ -63,8 +70,16 @@ internal sealed class BlockParser(TokenReader tokens)
             "cpu" => _program with { CpuMillis = Cpu() },
             "memory" => _program with { MemoryBytes = Memory() },
             "restart" => _program with { Restart = Restart() },
+            "stop" when tokens.TryTake("signal") => _program with { StopSignal = _resources.Signal("stop signal INT within 30s"), StopWithin = tokens.Next.Is("within") ? StopWithin() : default },
             "stop" => _program with { StopWithin = StopWithin() },
             "update" => _program with { Update = _program.Update with { Steps = new UpdateParser(tokens).Read() } },
+            "image" => _program with { Image = _resources.Image() },
+            "volume" => _program with { Volumes = [.. _program.Volumes, _resources.Volume(_program)] },
+            "file" => _program with { Files = [.. _program.Files, _resources.File(_program)] },
+            "on" => _program with { ChangeSignal = _resources.OnChange() },
+            "uses" => _program with { Uses = [.. _program.Uses, _resources.Use(_program)] },
+            "retry" => _program with { Retries = _values.Whole(0, MaxRetries, "a number of retries", "retry 3") },
+            "deadline" when isJob => _program with { RunLimit = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(30), "from 1s to 30d") },
             "deadline" => _program with { Update = _program.Update with { Deadline = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(1), "from 1s to 1d") } },
             "follow" => _program with { Update = _program.Update with { Follows = true } },
             _ => _program with { IsExclusive = true },
@@ -105,7 +120,7 @@ internal sealed class BlockParser(TokenReader tokens)
             throw new SyntaxException(name, $"A service has at most {MaxPorts} ports.", "Remove some.");
         _portNames.Add(name.Text);
         var number = tokens.TryTake("=") || tokens.Next.Kind == TokenKind.Number ? _values.Whole(1, ushort.MaxValue, "a port number", Example) : 0;
-        if (_program.FixedPorts.Contains(number))
+        if (_program.FixedPorts.Contains(number) || _program.Uses.Any(use => use.Address.Port == number))
             throw new SyntaxException(name, $"The block already uses port {number}.", "Give each port its own number.");
         return (name.Text, number);
     }

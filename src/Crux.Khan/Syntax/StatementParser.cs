@@ -2,7 +2,7 @@ using Crux.Khan.Model;
 
 namespace Crux.Khan.Syntax;
 
-/// <summary>Reads <c>let</c> and <c>run</c> statements. After an error it goes on with the next line.</summary>
+/// <summary>Reads <c>let</c>, <c>run</c>, <c>once</c> and <c>every</c> statements. After an error it goes on with the next line.</summary>
 internal sealed class StatementParser(TokenReader tokens, NamedSets names)
 {
     private const string RunExample = "run web1 x2 where cores >= 4 apart rack";
@@ -19,33 +19,33 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
         var services = new List<(Token, Service)>();
         for (tokens.SkipLineEnds(); !tokens.IsDone; tokens.SkipLineEnds())
         {
-            var (start, first, name) = (tokens.Position, tokens.Next, tokens.AfterNext);
+            var (start, first) = (tokens.Position, tokens.Next);
             Service? service = null;
             tokens.ReadLine(() => service = Statement());
             tokens.SkipLineEnds();
-            var program = new ProgramSettings();
+            var program = new ProgramSettings { IsJob = first.Is("once") || first.Is("every") };
             if (tokens.Next.Is("{"))
-                program = new BlockParser(tokens).Read(isChecked: first.Is("run"));
+                program = new BlockParser(tokens, program.IsJob).Read(isChecked: first.Is("run") || program.IsJob);
             else if (tokens.Position == start || (tokens.Next.Is("}") && tokens.Next.Line == first.Line))
                 tokens.Take();
             if (service is not null)
-                services.Add((name, service with { Program = program, Lines = tokens.LinesSince(start) }));
+                services.Add((new Token(TokenKind.Word, service.Instance?.ToString() ?? service.Name, service.Line, service.Column), service with { Program = program, Lines = tokens.LinesSince(start) }));
         }
         return services;
     }
 
     private Service? Statement()
     {
-        if (tokens.TryTake("run"))
+        if (tokens.TryTake("run") || tokens.TryTake("once"))
             return Run();
-        if (tokens.Next.Is("once") || tokens.Next.Is("every"))
-            throw TokenReader.NotSupported(tokens.Next, $"A job ({tokens.Next.Quoted})");
-        if (BlockParser.Settings.Any(tokens.Next.Is))
+        if (tokens.TryTake("every"))
+            return Every();
+        if (BlockParser.Settings.Any(tokens.Next.Is) && (!tokens.Next.Is("on") || tokens.AfterNext.Is("change")))
             throw new SyntaxException(tokens.Next, $"{tokens.Next.Quoted} belongs in the block of a 'run' statement.", "End that statement's line with {, and close the block with }.");
         if (Clauses.Any(tokens.Next.Is))
             throw new SyntaxException(tokens.Next, $"{tokens.Next.Quoted} can't start a line.", "Move it to the end of its 'run' line.");
         if (!tokens.TryTake("let"))
-            throw tokens.Unexpected("'run' or 'let'", RunExample, "run", "let");
+            throw tokens.Unexpected("'run', 'once', 'every' or 'let'", RunExample, "run", "once", "every", "let");
         Let();
         return null;
     }
@@ -63,6 +63,18 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
         if (!tokens.AtLineEnd)
             throw tokens.Unexpected("'and', 'or' or the end of the line", Example, "and", "or");
         names.Definitions[name.Text] = (name, set);
+    }
+
+    private Service Every()
+    {
+        const string Example = "every \"0 2 * * *\" in \"Europe/Berlin\" run backup1";
+        var (token, schedule) = (tokens.Next, new Schedule(_values.PlainString("a schedule in quotes", Example)));
+        if (schedule.FindProblem() is { } problem)
+            throw new SyntaxException(token, $"This schedule is not valid. {problem}", "Write minute, hour, day, month and weekday, such as \"0 2 * * *\" or \"*/15 * * * MON-FRI\".");
+        if (tokens.TryTake("in"))
+            schedule = schedule with { Zone = _values.PlainString("a time zone in quotes", Example) };
+        tokens.Expect("run", Example);
+        return Run() with { Schedule = schedule };
     }
 
     private Service Run()

@@ -9,12 +9,14 @@ internal sealed class ValueParser(TokenReader tokens)
 {
     private const long MaxSizeBytes = 1L << 50;
 
-    private static readonly string[] Variables = ["dir", "node.name", "node.address", "instance.index"];
-    private static readonly string[] LaterVariables = ["volume."];
+    public static readonly string[] Variables = ["dir", "node.name", "node.address", "instance.index"];
     private static readonly string[] TimeUnits = ["ms", "s", "m", "h", "d"];
 
     /// <summary>The ports that the strings read so far name, with their place.</summary>
     public List<Token> PortUses { get; } = [];
+
+    /// <summary>The same for volumes.</summary>
+    public List<Token> VolumeUses { get; } = [];
 
     /// <summary>An api, or an instance such as <c>ntp2_4</c>.</summary>
     public (string Api, InstanceName? Instance) ServiceName(string example)
@@ -128,17 +130,17 @@ internal sealed class ValueParser(TokenReader tokens)
         var place = Part(token, at, end - at + 1);
         var isSecret = name.StartsWith(TemplateText.SecretPrefix, StringComparison.Ordinal);
         if (isSecret && !mayBeSecret)
-            throw new SyntaxException(place, "A secret can't be used here: every user of a machine can read a command line.", $"Pass it in the environment: env PASSWORD = \"{place.Text}\"");
+            throw new SyntaxException(place, "A secret can't be used here: every user of a machine can read a command line.", $"Pass it in a template or in the environment: env PASSWORD = \"{place.Text}\"");
         if (isSecret || name.StartsWith(TemplateText.ManifestPrefix, StringComparison.Ordinal))
             _ = KeyOf(name, place);
         else if (name.StartsWith("port.", StringComparison.Ordinal))
             PortUses.Add(Part(token, at + "${port.".Length, name.Length - "port.".Length));
-        else if (LaterVariables.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)))
-            throw TokenReader.NotSupported(place, place.Quoted);
+        else if (name.StartsWith("volume.", StringComparison.Ordinal))
+            VolumeUses.Add(Part(token, at + "${volume.".Length, name.Length - "volume.".Length));
         else if (!Variables.Contains(name))
             throw new SyntaxException(place, $"There is no variable {place.Quoted}.", Spelling.Closest(name, Variables) is { } meant
                 ? $"Did you mean '${{{meant}}}'?"
-                : $"The variables are port.NAME, manifest.KEY, secret.KEY, {string.Join(", ", Variables)}. Write $${{ for a literal ${{.");
+                : $"The variables are port.NAME, volume.NAME, manifest.KEY, secret.KEY, {string.Join(", ", Variables)}. Write $${{ for a literal ${{.");
         return name;
     }
 

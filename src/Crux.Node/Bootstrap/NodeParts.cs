@@ -94,6 +94,8 @@ internal sealed class NodeParts : IAsyncDisposable
             Operators = _operators,
             Heartbeater = Heartbeater,
             Reeve = Reeve,
+            Rules = board,
+            Calls = new CallLog(clock.Time),
             Events = events,
             Clock = clock,
             Loggers = loggers,
@@ -121,6 +123,7 @@ internal sealed class NodeParts : IAsyncDisposable
                 .AddSingleton(events)
                 .AddSingleton(levels)
                 .AddSingleton(board)
+                .AddSingleton(Systems.Context.Calls)
                 .AddSingleton(_audit)
                 .AddSingleton(Trust)
                 .AddSingleton(_generations)

@@ -8,6 +8,9 @@ namespace Crux.Node.Systems;
 /// <remarks>Thread-safe. A uid of the reserved range has no operator role, and no name until it is granted one.</remarks>
 public sealed class InstanceUsers
 {
+    /// <summary>The range begins with single uids. The rest is blocks, each for one container or for the volumes of one instance.</summary>
+    public const uint BlockSize = 1 << 16, Singles = 64 * BlockSize;
+
     // Above the default ranges of sssd and of container runtimes, and below 2^31.
     private static readonly (uint First, uint Count) Wide = (0x7800_0000, 0x07FE_0000);
 
@@ -24,6 +27,12 @@ public sealed class InstanceUsers
     /// <summary>Whether <paramref name="user"/> is reserved for instances.</summary>
     public static bool IsInstance(uint user) => user >= Narrow.First && user != Posix.EffectiveUser && user - Range.First < Range.Count;
 
+    /// <summary>Whether <paramref name="user"/> is in one of the blocks.</summary>
+    public static bool IsInBlock(uint user) => user - Range.First >= Singles && user - Range.First < Range.Count;
+
+    /// <summary>The uid that names the instance to which <paramref name="user"/> belongs: the first of its block, or itself.</summary>
+    public static uint OwnerOf(uint user) => IsInBlock(user) ? user - (user % BlockSize) : user;
+
     /// <summary>Lets <paramref name="user"/> use <paramref name="instance"/> as its name.</summary>
     public void Grant(uint user, string instance) => _names[user] = instance;
 
@@ -32,7 +41,7 @@ public sealed class InstanceUsers
 
     internal string? FindProblem(uint user, string name)
     {
-        if (!_names.TryGetValue(user, out var own))
+        if (!_names.TryGetValue(user, out var own) && !_names.TryGetValue(OwnerOf(user), out own))
             return $"User {user} is reserved for instances, and this node runs no instance as that user.";
         return own == name || (InstanceName.TryParse(name, out var parsed, out _) && parsed.ToString() == own)
             ? null

@@ -2,6 +2,7 @@ using Crux.Services;
 using Crux.Services.Health;
 using Crux.Services.Operator;
 using Crux.Services.Reeve;
+using Crux.Services.Trust;
 using Microsoft.Extensions.Logging;
 
 namespace Crux.Node.Systems;
@@ -36,6 +37,12 @@ public sealed class NodeContext
 
     /// <summary>This node's part of the registry.</summary>
     public required ReeveDriver Reeve { get; init; }
+
+    /// <summary>The trust rules in force.</summary>
+    public required RuleBoard Rules { get; init; }
+
+    /// <summary>The calls to this node's services that no rule allowed.</summary>
+    public required CallLog Calls { get; init; }
 
     /// <summary>The events that <c>crux watch</c> shows.</summary>
     public required OperatorEvents Events { get; init; }

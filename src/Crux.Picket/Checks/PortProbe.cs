@@ -40,7 +40,7 @@ internal static class PortProbe
     }
 
     // A program may listen on all addresses, on the node's, or on loopback.
-    private static async Task<Socket> ConnectAsync(IPAddress node, int port, CancellationToken cancellationToken)
+    public static async Task<Socket> ConnectAsync(IPAddress node, int port, CancellationToken cancellationToken)
     {
         SocketException? first = null;
         foreach (var address in new[] { node, IPAddress.Loopback, IPAddress.IPv6Loopback }.Distinct())

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Crux.Pastiche;
 using Crux.Pastiche.Archives;
+using Crux.Picket.Containers;
 
 namespace Crux.Picket.Launching;
 
@@ -19,9 +20,9 @@ internal sealed class ArtifactStore(string root)
     private readonly KeyedLock _locks = new();
 
     /// <summary>Where the artifact of <paramref name="spec"/> is or will be; null if it has none.</summary>
-    public string? PathOf(InstanceSpec spec) => spec.Artifact.Length == 0 ? null : Path.Combine(root, Checksum.Parse(spec.Artifact).Hex);
+    public string? PathOf(InstanceSpec spec) => spec.Artifact.Length == 0 ? null : Path.Combine(root, (spec.Image ? "image-" : "") + Checksum.Parse(spec.Artifact).Hex);
 
-    /// <summary>Unpacks the artifact unless it is there. <paramref name="archive"/> is enumerated only if it is needed.</summary>
+    /// <summary>Unpacks the artifact unless it is there. <paramref name="archive"/> is enumerated only if it is needed, and again for each layer of an image.</summary>
     /// <exception cref="InstanceRefusedException">The bytes don't match the checksum.</exception>
     public void Ensure(InstanceSpec spec, IEnumerable<ReadOnlyMemory<byte>> archive)
     {
@@ -29,7 +30,7 @@ internal sealed class ArtifactStore(string root)
             return;
         using var held = _locks.Enter(path);
         if (!Directory.Exists(path))
-            Unpack(Checksum.Parse(spec.Artifact), archive, path);
+            Unpack(spec, archive, path);
         Directory.SetLastWriteTimeUtc(path, DateTime.UtcNow);
     }
 
@@ -57,9 +58,9 @@ internal sealed class ArtifactStore(string root)
         }
     }
 
-    private static void Unpack(Checksum expected, IEnumerable<ReadOnlyMemory<byte>> archive, string path)
+    private static void Unpack(InstanceSpec spec, IEnumerable<ReadOnlyMemory<byte>> archive, string path)
     {
-        var partial = path + Partial;
+        var (expected, partial) = (Checksum.Parse(spec.Artifact), path + Partial);
         Discard(partial);
         try
         {
@@ -72,9 +73,13 @@ internal sealed class ArtifactStore(string root)
                 if (actual != expected)
                     throw new InstanceRefusedException($"The local copy of {expected} has the checksum {actual}, so it was not run. Check this machine's disk, and publish the artifact again.");
                 copy.Position = 0;
-                ArtifactArchive.Unpack(copy, tree);
+                if (spec.Image)
+                    UnpackedImage.Create(tree, copy, layer => Copy(archive, layer));
+                else
+                    ArtifactArchive.Unpack(copy, tree);
             }
-            Seal(new DirectoryInfo(tree));
+            if (!spec.Image)
+                Seal(new DirectoryInfo(tree));
             Directory.Move(tree, path);
         }
         finally

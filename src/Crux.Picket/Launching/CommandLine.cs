@@ -1,3 +1,5 @@
+using Crux.Picket.Containers;
+using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
 using Google.Protobuf.Collections;
 
@@ -6,14 +8,20 @@ namespace Crux.Picket.Launching;
 /// <summary>Computes the arguments and the environment of an instance's processes. It does no IO.</summary>
 /// <param name="artifact">The unpacked artifact; null if there is none.</param>
 /// <param name="socket">The node's socket, as the instance sees it.</param>
-internal sealed class CommandLine(StoredSpec stored, InstanceFolder folder, string? artifact, string socket, DotnetRuntime runtime)
+/// <param name="pathOf">Where a volume is on the machine.</param>
+internal sealed class CommandLine(StoredSpec stored, InstanceFolder folder, string? artifact, string socket, DotnetRuntime runtime, Func<VolumeSpec, string> pathOf)
 {
+    public const string SystemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
     private readonly InstanceSpec _spec = stored.Start.Spec;
-    private readonly Dictionary<string, string> _variables = Variables(stored.Start.Spec, folder.Work, stored.Start.NodeName, stored.Start.NodeAddress, stored.Ports);
+
+    /// <summary>The values of this instance's variables.</summary>
+    public Dictionary<string, string> Values => field ??=
+        Variables(_spec, _spec.Image ? ContainerPaths.Work : folder.Work, stored.Start.NodeName, stored.Start.NodeAddress, stored.Ports, _spec.Image ? ContainerPaths.Of : pathOf);
 
     /// <summary>What <c>${…}</c> may stand for.</summary>
-    public static Dictionary<string, string> Variables(InstanceSpec spec, string directory, string nodeName, string nodeAddress, IDictionary<string, int> ports) =>
-        new(ports.Select(port => KeyValuePair.Create($"port.{port.Key}", $"{port.Value}")))
+    public static Dictionary<string, string> Variables(InstanceSpec spec, string directory, string nodeName, string nodeAddress, IDictionary<string, int> ports, Func<VolumeSpec, string> pathOf) =>
+        new(ports.Select(port => KeyValuePair.Create($"port.{port.Key}", $"{port.Value}")).Concat(spec.Volumes.Select(volume => KeyValuePair.Create($"volume.{volume.Name}", pathOf(volume)))))
         {
             ["dir"] = directory,
             ["node.name"] = nodeName,
@@ -27,7 +35,7 @@ internal sealed class CommandLine(StoredSpec stored, InstanceFolder folder, stri
     /// <exception cref="InstanceRefusedException">The program can't be located.</exception>
     public Invocation Main(int run)
     {
-        if (_spec.Function.Length == 0)
+        if (_spec.Function.Length == 0 || _spec.Image)
             return Program(_spec.Command, run);
         var assembly = Locate(Expand(_spec.Command[0]));
         return new([runtime.Fulcrum, "plugin-host", assembly, _spec.Function, "--", .. _spec.Command.Skip(1).Select(Expand)], Environment(run), assembly);
@@ -37,8 +45,13 @@ internal sealed class CommandLine(StoredSpec stored, InstanceFolder folder, stri
     /// <exception cref="InstanceRefusedException">The program can't be located.</exception>
     public Invocation Check(int run) => Program(_spec.Check.Command, run);
 
+    /// <summary>A command of <c>crux exec</c>. Its program is looked for in the instance's PATH.</summary>
+    public Invocation Exec(IReadOnlyList<string> command, int run) => new(_spec.Image ? command : [Spawner.Tool("env"), "--", .. command], Environment(run));
+
     private Invocation Program(RepeatedField<Template> command, int run)
     {
+        if (_spec.Image)
+            return new([.. command.Select(Expand)], Environment(run));
         string[] arguments = [Locate(Expand(command[0])), .. command.Skip(1).Select(Expand)];
         if (!arguments[0].EndsWith(".dll", StringComparison.OrdinalIgnoreCase))
             return new(arguments, Environment(run));
@@ -57,17 +70,12 @@ internal sealed class CommandLine(StoredSpec stored, InstanceFolder folder, stri
         return path.StartsWith(artifact + "/", StringComparison.Ordinal) ? path : throw new InstanceRefusedException($"'{program}' is outside the artifact. Name a file in it.");
     }
 
-    private string Expand(Template? template) => string.Concat((template ?? new()).Parts.Select(part => part.HasVariable ? _variables[part.Variable] : part.Literal));
+    private string Expand(Template? template) => string.Concat((template ?? new()).Parts.Select(part => part.HasVariable ? Values[part.Variable] : part.Literal));
 
     private Dictionary<string, string> Environment(int run)
     {
         var variables = new Dictionary<string, string>
         {
-            ["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
-            ["LANG"] = "C.UTF-8",
-            ["HOME"] = folder.Work,
-            ["TMPDIR"] = folder.Temp,
-            ["USER"] = _spec.Instance,
             ["CRUX_INSTANCE"] = _spec.Instance,
             ["CRUX_INSTANCE_INDEX"] = $"{_spec.Index}",
             ["CRUX_NODE_NAME"] = stored.Start.NodeName,
@@ -75,7 +83,10 @@ internal sealed class CommandLine(StoredSpec stored, InstanceFolder folder, stri
             ["CRUX__SOCKET"] = socket,
             ["CRUX__CLIENTNAME"] = _spec.Instance,
         };
-        if (runtime.Root is not null)
+        // A container has those of its image instead.
+        if (!_spec.Image)
+            (variables["PATH"], variables["LANG"], variables["HOME"], variables["TMPDIR"], variables["USER"]) = (SystemPath, "C.UTF-8", folder.Work, folder.Temp, _spec.Instance);
+        if (runtime.Root is not null && !_spec.Image)
             variables["DOTNET_ROOT"] = runtime.Root;
         if (artifact is not null)
             (variables["CRUX_ARTIFACT_DIR"], variables["CRUX__ARTIFACT"]) = (artifact, _spec.Artifact);

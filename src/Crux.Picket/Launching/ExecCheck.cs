@@ -11,12 +11,10 @@ internal static class ExecCheck
     private const int MaxOutputBytes = 200;
 
     /// <summary>Returns why the check failed, or null if it exited with 0 in time.</summary>
-    public static unsafe string? Run(Func<SafeFileHandle, ProcessHandle> start, TimeSpan timeout)
+    public static string? Run(Func<SafeFileHandle, ProcessHandle> start, TimeSpan timeout)
     {
-        var ends = stackalloc int[2];
-        Libc.Demand(Libc.Pipe(ends, Libc.CloseOnExec), "create a pipe");
-        using var reader = new SafeFileHandle(ends[0], ownsHandle: true);
-        using var writer = new SafeFileHandle(ends[1], ownsHandle: true);
+        var ends = Libc.CreatePipe();
+        using SafeFileHandle reader = ends.Reader, writer = ends.Writer;
         using var process = start(writer);
         var output = new List<byte>();
         var buffer = new byte[4096];
@@ -24,8 +22,7 @@ internal static class ExecCheck
         while (Libc.BootMs < deadline && Poller.Wait([process.Handle.Number(), reader.Number()], TimeSpan.FromMilliseconds(deadline - Libc.BootMs)).Contains(reader.Number()))
             output.AddRange(buffer.AsSpan(0, Math.Clamp((int)Libc.Read(reader, buffer, buffer.Length), 0, MaxOutputBytes - output.Count)));
         var exited = process.WaitForExit(TimeSpan.Zero);
-        // Its process group. The number can't be reused before the process is reaped.
-        Libc.Kill(-process.Pid, Libc.SigKill);
+        process.KillGroups();
         process.WaitForExit(TimeSpan.MaxValue);
         var status = process.Reap();
         if (!exited)

@@ -1,6 +1,5 @@
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
-using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Picket.Launching;
 
@@ -18,11 +17,12 @@ internal sealed class Instance
     private readonly InstanceState _state;
     private readonly Sandbox _sandbox;
     private readonly OutputLog _log;
-    private readonly InstanceSpec _summary;
+    private readonly InstanceFiles _files;
     private readonly Action _changed;
     private volatile ProcessTree? _tree;
     private volatile InstanceView _view = new();
     private (int? Status, bool OutOfMemory)? _exit;
+    private InstanceSpec _summary;
     private long _leaseMs;
     private long _pumpAtMs;
     private int _checking;
@@ -31,10 +31,8 @@ internal sealed class Instance
     public Instance(LauncherSite site, StoredSpec stored, InstanceFolder folder, InstanceState state, Action changed)
     {
         (_site, Stored, Folder, _state, _changed, _leaseMs) = (site, stored, folder, state, changed, state.LeaseBootMs);
-        (_sandbox, _log, _summary) = (new Sandbox(site, stored, folder), new OutputLog(folder.Root), Spec.Clone());
-        _summary.Command.Clear();
-        _summary.Environment.Clear();
-        _summary.Check?.Command.Clear();
+        (_sandbox, _log, _summary) = (new Sandbox(site, stored, folder), new OutputLog(folder.Root), Summarize(Spec));
+        _files = new InstanceFiles(stored, folder, _sandbox.Commands, site.Isolation.Users);
         (state.Version, state.User) = (Wire.Version, stored.User);
         state.Ports.Clear();
         state.Ports.Add(stored.Ports);
@@ -59,7 +57,7 @@ internal sealed class Instance
     /// <summary>Takes over from an earlier launcher.</summary>
     public void Adopt()
     {
-        if (_state.BootId != ProcessStat.BootId)
+        if (_state.BootId != ProcessStat.BootId && !Lifecycle.IsFinished(Spec, _state))
         {
             if (_state.Phase != InstancePhase.Stopped)
                 (_state.LastExit, _state.StoppedUnixMs) = ("the machine restarted", DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
@@ -67,6 +65,7 @@ internal sealed class Instance
         }
         if ((_tree = ProcessTree.Adopt(_state)) is not null)
             _log.Open(OwnUser);
+        ScrubIfStopped();
         Publish();
     }
 
@@ -75,6 +74,7 @@ internal sealed class Instance
     /// <exception cref="IOException">The machine refuses.</exception>
     public void Begin()
     {
+        _files.Write();
         if (Spec.Check?.Kind == CheckKind.Exec)
             _sandbox.Verify(_sandbox.Commands.Check(_state.Runs));
         if (Lifecycle.MayRun(Spec, LeaseMs, Libc.BootMs))
@@ -111,6 +111,38 @@ internal sealed class Instance
             TryWrite();
     }
 
+    /// <summary>Renders the files anew. If one has changed, the process gets its signal or becomes stale.</summary>
+    public void Render(RenderCall call)
+    {
+        lock (_gate)
+        {
+            if (_state.Phase is InstancePhase.Stopping or InstancePhase.Stopped)
+                return;
+            _files.Take(call);
+            if (_files.Write() && _tree?.Main is { } main)
+            {
+                _state.Stale = !Spec.HasChangeSignal;
+                main.Signal(Spec.ChangeSignal);
+            }
+            Folder.WriteSpec(Stored);
+            _summary = Summarize(Spec);
+            Save();
+        }
+    }
+
+    /// <summary>Starts a further process with the uid, cgroup, files and environment of the running one.</summary>
+    /// <param name="command">Null for the exec check.</param>
+    public ProcessHandle Enter(string role, IReadOnlyList<string>? command, StandardStreams streams)
+    {
+        lock (_gate)
+        {
+            if (_tree is not { Main: { } main } tree || _exit is not null || (command is null && Spec.Check?.Kind != CheckKind.Exec))
+                throw new InstanceRefusedException("the instance is not running");
+            var invocation = command is null ? _sandbox.Commands.Check(_state.Runs) : _sandbox.Commands.Exec(command, _state.Runs);
+            return _sandbox.Start(role, invocation, streams, main, process => tree.Cgroup.Add(process.Pid));
+        }
+    }
+
     public LogChunk ReadLog(LogCall call)
     {
         lock (_gate)
@@ -129,7 +161,7 @@ internal sealed class Instance
             return "the previous check is still running";
         try
         {
-            return ExecCheck.Run(StartCheck, CheckTimes.Timeout(Spec.Check ?? new()));
+            return ExecCheck.Run(output => Enter("check", command: null, new(output)), CheckTimes.Timeout(Spec.Check ?? new()));
         }
         finally
         {
@@ -160,6 +192,18 @@ internal sealed class Instance
                 watched.Add(pipe.Number());
             return now < _pumpAtMs ? Math.Min(due, _pumpAtMs) : due;
         }
+    }
+
+    // Without anything that may hold a secret.
+    private static InstanceSpec Summarize(InstanceSpec spec)
+    {
+        var summary = spec.Clone();
+        summary.Command.Clear();
+        summary.Environment.Clear();
+        summary.Files.Clear();
+        summary.Layers.Clear();
+        summary.Check?.Command.Clear();
+        return summary;
     }
 
     private void Supervise(ProcessTree tree, long now, HashSet<int> ready)
@@ -218,6 +262,7 @@ internal sealed class Instance
         Lifecycle.Exited(Spec, _state, succeeded, leaseEnded, now);
         if (_state.Phase == InstancePhase.Stopped)
             _state.StoppedUnixMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        ScrubIfStopped();
         Save();
     }
 
@@ -228,7 +273,8 @@ internal sealed class Instance
         {
             _log.Open(OwnUser);
             using var output = _log.OpenWriter();
-            var main = _sandbox.Start("main", _sandbox.Commands.Main(++_state.Runs), output, process =>
+            (_state.Stale, _state.StopSignal) = (false, _sandbox.StopSignal);
+            var main = _sandbox.Start("main", _sandbox.Commands.Main(++_state.Runs), new(output), beside: null, process =>
             {
                 (_state.Phase, _state.Pid, _state.StartTicks) = (InstancePhase.Starting, process.Pid, process.StartTicks);
                 (_state.StartedBootMs, _state.StartedUnixMs) = (Libc.BootMs, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
@@ -241,7 +287,7 @@ internal sealed class Instance
                 if (!Lifecycle.MayRun(Spec, LeaseMs + Lifecycle.LeaseKillMs, Libc.BootMs))
                     throw new IOException("The lease ran out during the start.");
             });
-            _tree = new ProcessTree(main, cgroup, OwnUser);
+            _tree = new ProcessTree(main, cgroup, OwnUser, _state.StopSignal);
         }
         catch
         {
@@ -251,14 +297,10 @@ internal sealed class Instance
         }
     }
 
-    private ProcessHandle StartCheck(SafeFileHandle output)
+    private void ScrubIfStopped()
     {
-        lock (_gate)
-        {
-            if (_tree is not { } tree || _exit is not null || Spec.Check?.Kind != CheckKind.Exec)
-                throw new InstanceRefusedException("the instance is not running");
-            return _sandbox.Start("check", _sandbox.Commands.Check(_state.Runs), output, process => tree.Cgroup.Add(process.Pid));
-        }
+        if (_state.Phase == InstancePhase.Stopped)
+            Try(() => Folder.Scrub(Stored, _site.Trash), "remove the secrets");
     }
 
     private void Save()
@@ -267,23 +309,28 @@ internal sealed class Instance
         Publish();
     }
 
+    private void TryWrite() => Try(Write, "record the state");
+
     // A full disk must not keep an instance from stopping.
-    private void TryWrite()
+    private void Try(Action write, string what)
     {
         try
         {
-            Write();
+            write();
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            _site.Log($"Can't record the state of {Spec.Id}: {problem.Message}");
+            _site.Log($"Can't {what} of {Spec.Id}: {problem.Message}");
         }
     }
 
     private void Write()
     {
         (_state.BootId, _state.LeaseBootMs) = (ProcessStat.BootId, LeaseMs);
-        Folder.WriteState(_state);
+        if (Lifecycle.IsFinished(Spec, _state))
+            Folder.WriteResult(_state);
+        else
+            Folder.WriteState(_state);
     }
 
     private void Publish()

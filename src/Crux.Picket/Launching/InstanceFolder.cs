@@ -1,4 +1,5 @@
 using Crux.Node.Security;
+using Crux.Picket.Containers;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
 using Google.Protobuf;
@@ -13,6 +14,11 @@ internal sealed class InstanceFolder(string root)
     public string Work => Path.Combine(root, "work");
 
     public string Temp => Path.Combine(root, "tmp");
+
+    public string Files => Path.Combine(root, "files");
+
+    /// <summary>What one run of a container writes.</summary>
+    public string Scratch => Path.Combine(root, "scratch");
 
     private string SpecPath => Path.Combine(root, "spec");
 
@@ -29,12 +35,38 @@ internal sealed class InstanceFolder(string root)
             var fresh = Directory.CreateDirectory($"{directory}.{Path.GetRandomFileName()}", Modes.Private).FullName;
             foreach (var entry in directory == Work && artifact is not null ? Directory.GetFileSystemEntries(artifact) : [])
                 File.CreateSymbolicLink(Path.Combine(fresh, Path.GetFileName(entry)), entry);
+            foreach (var file in spec.Start.Spec.Files.Where(file => directory == Work && file.Path[0] != '/'))
+                InstanceFiles.Link(fresh, file.Path, spec.Start.Spec.Image ? ContainerPaths.Files : Files);
+            if (spec.Start.Spec.Image)
+                File.SetUnixFileMode(fresh, Modes.Open);
             if (ownUser)
                 Libc.Demand(Libc.ChangeOwner(fresh, spec.User, spec.User), $"change the owner of {directory}");
             Directory.Move(fresh, directory);
         }
-        DurableFile.Replace(SpecPath, spec.ToByteArray());
+        WriteSpec(spec);
     }
+
+    public void WriteSpec(StoredSpec spec) => DurableFile.Replace(SpecPath, spec.ToByteArray());
+
+    /// <summary>Removes all that may hold a secret, from the disk and from <paramref name="stored"/>. No process of the instance may be running.</summary>
+    public void Scrub(StoredSpec stored, Trash trash)
+    {
+        var spec = stored.Start.Spec;
+        if (Directory.Exists(Files))
+            Directory.Delete(Files, recursive: true);
+        Array.ForEach(Directory.GetFiles(root, "*.tmp"), File.Delete);
+        if (spec.Secrets.Count + spec.Files.Count > 0)
+        {
+            spec.Environment.Clear();
+            spec.Files.Clear();
+            spec.Secrets.Clear();
+            WriteSpec(stored);
+        }
+        trash.Add(Scratch);
+    }
+
+    /// <summary>Replaces the state so that it survives a power loss.</summary>
+    public void WriteResult(InstanceState state) => DurableFile.Replace(StatePath, state.ToByteArray());
 
     /// <summary>Null if the folder was never completed.</summary>
     /// <exception cref="IOException">The file is damaged or has a newer format.</exception>

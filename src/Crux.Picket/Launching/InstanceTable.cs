@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Crux.Picket.Containers;
+using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
 
 namespace Crux.Picket.Launching;
@@ -19,7 +21,7 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
 
     private readonly ConcurrentDictionary<string, Instance> _instances = new();
     private readonly HashSet<uint> _users = [];
-    private readonly KeyedLock _ids = new();
+    private readonly KeyedLock _ids = new(), _volumeOwners = new();
     private readonly PortPool _ports = PortPool.ForThisMachine();
 
     public IEnumerable<Instance> All => _instances.Select(pair => pair.Value);
@@ -59,8 +61,14 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
             return;
         if (All.Count(instance => instance.View.State.Phase != InstancePhase.Stopped) >= MaxInstances)
             throw new InstanceRefusedException($"This node has {MaxInstances} instances, which is the limit. Add nodes.");
+        if (spec.Image && Container.FindObstacle(spec, site.Isolation) is { } obstacle)
+            throw new InstanceRefusedException(obstacle);
         site.Artifacts.Ensure(spec, archive);
-        if (previous is not null && (previous.Spec.Artifact, previous.Spec.Instance) != (spec.Artifact, spec.Instance))
+        var owner = VolumeStore.OwnerOf(spec);
+        using var volumes = owner is null ? null : _volumeOwners.Enter(owner);
+        if (owner is not null && UsersOf(owner).FirstOrDefault() is { } other)
+            throw new InstanceRefusedException($"{other.Id} still uses the volumes of {owner}.");
+        if (previous is not null && !CanContinue(previous, spec))
         {
             Forget(previous);
             previous = null;
@@ -75,6 +83,18 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     {
         using var held = _ids.Enter(id);
         Find(id)?.Stop();
+    }
+
+    /// <exception cref="InstanceRefusedException">An instance uses it.</exception>
+    public void RemoveVolume(string text)
+    {
+        if (!VolumeId.TryParse(text, out var id))
+            throw new InstanceRefusedException("That is not the name of a volume. See 'crux volume ls'.");
+        using var held = _volumeOwners.Enter(id.Owner);
+        if (UsersOf(id.Owner).Any(spec => spec.Volumes.Any(volume => volume.Name == id.Name)))
+            throw new InstanceRefusedException($"{id.Owner} uses the volume {id}. Stop it first, by changing or deleting its list.");
+        site.Volumes.Remove(id);
+        changed();
     }
 
     /// <summary>Releases the ports of a stopped instance.</summary>
@@ -99,6 +119,15 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     public void SweepArtifacts() =>
         site.Artifacts.Sweep(All.Where(it => it.View.State.Phase != InstancePhase.Stopped).Select(it => site.Artifacts.PathOf(it.Spec)).OfType<string>().ToHashSet());
 
+    private IEnumerable<InstanceSpec> UsersOf(string owner) => All.Where(it => it.View.State.Phase != InstancePhase.Stopped && VolumeStore.OwnerOf(it.Spec) == owner).Select(it => it.Spec);
+
+    // Whether a stopped instance's folder and uid suit a new start of its id.
+    private bool CanContinue(Instance previous, InstanceSpec spec) =>
+        (previous.Spec.Artifact, previous.Spec.Instance, previous.Spec.Image, VolumeStore.OwnerOf(previous.Spec)) == (spec.Artifact, spec.Instance, spec.Image, VolumeStore.OwnerOf(spec))
+        && (VolumeUserOf(spec) ?? previous.Stored.User) == previous.Stored.User;
+
+    private uint? VolumeUserOf(InstanceSpec spec) => VolumeStore.OwnerOf(spec) is { } owner ? site.Volumes.UserOf(owner) : null;
+
     private void Load(InstanceFolder folder)
     {
         if (folder.ReadSpec() is not { } stored)
@@ -117,40 +146,64 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     private void Create(StartCall call, IPAddress address, Instance? previous, Action<uint> announce)
     {
         var folder = new InstanceFolder(Path.Combine(site.Instances, call.Spec.Id));
-        var stored = new StoredSpec { Version = Wire.Version, Start = call, User = previous?.Stored.User ?? DrawUser() };
+        var stored = new StoredSpec { Version = Wire.Version, Start = call, User = previous?.Stored.User ?? VolumeUserOf(call.Spec) ?? DrawUser(call.Spec) };
+        var created = new List<VolumeId>();
+        foreach (var (service, addresses) in previous?.Stored.Start.Addresses ?? [])
+            call.Addresses.TryAdd(service, addresses);
         try
         {
             if (previous is null)
                 folder.Delete();
             stored.Ports.Add(_ports.Assign(call.Spec, address, previous?.Stored.Ports));
             announce(stored.User);
-            folder.Create(stored, site.Artifacts.PathOf(call.Spec), site.Isolation.Users);
+            folder.Create(stored, call.Spec.Image ? null : site.Artifacts.PathOf(call.Spec), site.Isolation.Users);
+            foreach (var volume in call.Spec.Volumes.Where(volume => site.Volumes.Create(VolumeId.Of(call.Spec, volume), stored.User, path => PrepareVolume(stored, volume, path))))
+                created.Add(VolumeId.Of(call.Spec, volume));
+            // Instances that follow each other on a volume share a uid, and need distinct registry ids.
+            var runs = All.Where(it => it.Stored.User == stored.User).Select(it => it.View.State.Runs).DefaultIfEmpty().Max();
             var before = previous?.View.State ?? new();
-            var state = new InstanceState { Runs = before.Runs, LastExit = before.LastExit, LastOutput = before.LastOutput, LeaseBootMs = call.LeaseBootMs };
+            var state = new InstanceState { Runs = runs, LastExit = before.LastExit, LastOutput = before.LastOutput, LeaseBootMs = call.LeaseBootMs };
             var instance = new Instance(site, stored, folder, state, changed);
             instance.Begin();
             _instances[call.Spec.Id] = instance;
+            if (call.Spec.Volumes.Count > 0)
+                site.Volumes.Refresh();
         }
         catch
         {
             _ports.Release(call.Spec.Id);
+            created.ForEach(site.Volumes.Remove);
             if (previous is null)
+            {
                 Discard(folder, stored.User);
-            else
-                folder.WriteState(previous.View.State);
+                throw;
+            }
+            folder.Scrub(stored, site.Trash);
+            folder.WriteState(previous.View.State);
             throw;
         }
     }
 
-    private uint DrawUser()
+    private void PrepareVolume(StoredSpec stored, VolumeSpec volume, string path)
     {
+        var (user, group, mode) = stored.Start.Spec.Image ? new UnpackedImage(site.Artifacts.PathOf(stored.Start.Spec)!).AccessAt(ContainerPaths.Of(volume)) : (0, 0, Modes.Private);
+        if (site.Isolation.Users)
+            Libc.GiveTo(path, stored.User + user, stored.User + group);
+        File.SetUnixFileMode(path, mode);
+    }
+
+    private uint DrawUser(InstanceSpec spec)
+    {
+        // The uid of a volume stays for good, and a later version may be a container.
+        var wantsBlock = spec.Image || spec.Volumes.Count > 0;
+        var taken = All.Select(it => it.Stored.User).Concat(wantsBlock || !UserBlocks.AreAvailable ? site.Volumes.Users : []).ToHashSet();
         lock (_users)
         {
             for (var draws = 0; draws < MaxUserDraws; draws++)
             {
                 // The cgroup shows that another launcher on this machine uses the number.
-                var user = Isolation.DrawUser();
-                if (!site.Isolation.Cgroups.For(user).Exists && _users.Add(user))
+                var user = UserBlocks.Draw(wantsBlock);
+                if (!taken.Contains(user) && !site.Isolation.Cgroups.For(user).Exists && _users.Add(user))
                     return user;
             }
         }

@@ -36,11 +36,4 @@ internal sealed record Isolation(bool Users, bool Mounts, CgroupTree Cgroups)
         var users = Libc.EffectiveUser() == 0 && InstanceUsers.Range.Count > 0 && Libc.SetGroups(0, null) == 0;
         return new(users, users && MountView.IsAvailable(), CgroupTree.Find());
     }
-
-    /// <summary>A random number of the reserved range, so that launchers on one machine need no common table and a uid is rarely used twice.</summary>
-    public static uint DrawUser()
-    {
-        var (first, count) = InstanceUsers.Range.Count > 0 ? InstanceUsers.Range : (0x7800_0000u, 0x07FE_0000u);
-        return first + 1 + (uint)Random.Shared.NextInt64(count - 1);
-    }
 }

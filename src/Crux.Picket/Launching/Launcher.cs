@@ -30,7 +30,7 @@ public static class Launcher
         var isolation = Isolation.Find();
         var artifacts = Path.Combine(folder, "artifacts");
         var site = new LauncherSite(folder, nodeUser ?? Libc.EffectiveUser(), isolation, DotnetRuntime.Find(), new ArtifactStore(artifacts), log);
-        foreach (var parent in new[] { artifacts, site.Instances })
+        foreach (var parent in new[] { artifacts, site.Instances, LauncherSite.VolumesIn(folder) })
             Directory.CreateDirectory(parent).UnixFileMode = isolation.ParentMode;
         // Not disposed: threads that serve calls use it until the process exits.
         var supervisor = new Supervisor(site);
@@ -107,6 +107,8 @@ public static class Launcher
             try
             {
                 supervisor.Trim();
+                site.Volumes.Trash.Empty();
+                site.Trash.Empty();
                 if (Libc.BootMs >= sweepAt)
                 {
                     sweepAt = After(SweepPeriod);

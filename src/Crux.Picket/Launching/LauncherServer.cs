@@ -18,6 +18,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
     private static readonly TimeSpan HangUpPeriod = TimeSpan.FromSeconds(1);
 
     private readonly object _places = new();
+    private readonly KeyedLock _execRoles = new();
     private int _calls;
     private int _starts;
     private volatile bool _shuttingDown;
@@ -150,6 +151,14 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
                 return new() { Log = supervisor.Table.Find(request.Log.Id)?.ReadLog(request.Log) ?? new() { Closed = true } };
             case Request.CallOneofCase.Check:
                 return new() { Problem = supervisor.Table.Find(request.Check) is { } instance ? instance.Check() ?? "" : "the instance is not running" };
+            case Request.CallOneofCase.Render:
+                supervisor.Table.Find(request.Render.Id)?.Render(request.Render);
+                break;
+            case Request.CallOneofCase.RemoveVolume:
+                supervisor.Table.RemoveVolume(request.RemoveVolume);
+                break;
+            case Request.CallOneofCase.Exec:
+                return new() { Exec = new() { ExitCode = ExecSession.Run(supervisor.Table.Find(request.Exec.Id), request.Exec.Command, _execRoles, stream) } };
             case Request.CallOneofCase.Shutdown:
                 ShutDown();
                 break;
@@ -193,7 +202,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
         while (true)
         {
             var (seen, starts) = (supervisor.Revision, Interlocked.Add(ref _starts, 0));
-            foreach (var instance in supervisor.Table.All.OrderByDescending(instance => instance.View.State.StartedBootMs))
+            foreach (var instance in supervisor.Table.All.Where(instance => !Lifecycle.IsFinished(instance.Spec, instance.View.State)).OrderByDescending(instance => instance.View.State.StartedBootMs))
                 instance.Stop();
             if (starts == 0 && !supervisor.IsBusy)
                 return;

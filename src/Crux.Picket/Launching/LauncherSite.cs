@@ -8,5 +8,11 @@ internal sealed record LauncherSite(string Folder, uint NodeUser, Isolation Isol
 {
     public string Instances => InstancesIn(Folder);
 
+    public VolumeStore Volumes { get; } = new(VolumesIn(Folder));
+
+    public Trash Trash { get; } = new(Path.Combine(Folder, "trash"));
+
+    public static string VolumesIn(string folder) => Path.Combine(folder, "volumes");
+
     public static string InstancesIn(string folder) => Path.Combine(folder, "instances");
 }

@@ -19,6 +19,9 @@ internal static class Lifecycle
     /// <summary>Whether the launcher has, or will have, a process for an instance in this phase without being asked again.</summary>
     public static bool IsActive(InstancePhase phase) => phase is InstancePhase.Starting or InstancePhase.Backoff or InstancePhase.Stopping;
 
+    /// <summary>Whether a job has its result, and must not run again.</summary>
+    public static bool IsFinished(InstanceSpec spec, InstanceState state) => spec.Job && state.Phase is InstancePhase.Exited or InstancePhase.Failed;
+
     public static bool MayRun(InstanceSpec spec, long leaseMs, long now) => !spec.Exclusive || now < leaseMs - LeaseTermMs;
 
     /// <summary>Moves <paramref name="state"/> to the phase that follows the exit of all its processes.</summary>
@@ -31,6 +34,8 @@ internal static class Lifecycle
         {
             (InstancePhase.Stopping, _, _) => InstancePhase.Stopped,
             _ when leaseEnded => InstancePhase.NoLease,
+            (_, _, true) when spec.Job => InstancePhase.Exited,
+            _ when spec.Job => state.Restarts < spec.Retries ? InstancePhase.Backoff : InstancePhase.Failed,
             (_, RestartPolicy.Never or RestartPolicy.OnFailure, true) => InstancePhase.Exited,
             (_, RestartPolicy.Never, false) => InstancePhase.Failed,
             _ => InstancePhase.Backoff,

@@ -15,6 +15,9 @@ internal static class Modes
     /// <summary>0555.</summary>
     public const UnixFileMode Runnable = Readable | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
+    /// <summary>0777.</summary>
+    public const UnixFileMode Open = Listable | UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
+
     /// <summary>0755.</summary>
     public const UnixFileMode Listable = Runnable | UnixFileMode.UserWrite;
 }

@@ -10,7 +10,7 @@ internal sealed class PortPool(int ephemeralFirst, int ephemeralLast)
 {
     public const int FirstPort = 21_000;
 
-    // Other nodes on this machine may start later and need the flock's default port.
+    // Other nodes on this machine may start later and need the flock's default port. The proxy uses the next one.
     private const int FlockPort = Node.CruxNodeOptions.DefaultPort;
 
     private readonly Lock _gate = new();
@@ -92,7 +92,7 @@ internal sealed class PortPool(int ephemeralFirst, int ephemeralLast)
         {
             var port = _next;
             _next = port == ushort.MaxValue ? FirstPort : port + 1;
-            if ((port < ephemeralFirst || port > ephemeralLast) && port != FlockPort && TryClaim(id, address, port, chosen: true, () => IsFree(null, port, reuse: false)))
+            if ((port < ephemeralFirst || port > ephemeralLast) && port is not (FlockPort or FlockPort + 1) && TryClaim(id, address, port, chosen: true, () => IsFree(null, port, reuse: false)))
                 return port;
         }
         throw new InstanceRefusedException($"No port from {FirstPort} up is free outside the ephemeral range. Narrow net.ipv4.ip_local_port_range, or give the port a number.");

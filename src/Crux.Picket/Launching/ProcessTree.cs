@@ -8,7 +8,8 @@ namespace Crux.Picket.Launching;
 /// <remarks>Thread-safe.</remarks>
 /// <param name="main">Null if it exited while no launcher ran.</param>
 /// <param name="user">Null if the instance has no uid of its own.</param>
-internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user)
+/// <param name="stopSignal">0 for SIGTERM.</param>
+internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user, int stopSignal = 0)
 {
     private volatile bool _leaseEnded;
 
@@ -22,10 +23,10 @@ internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user
     /// <summary>Finds the processes that an earlier launcher recorded. Null if none was running, or if the machine has restarted since.</summary>
     public static ProcessTree? Adopt(InstanceState state) => state.BootId != ProcessStat.BootId || state.Pid == 0
         ? null
-        : new(ProcessHandle.Adopt(state.Pid, state.StartTicks), new Cgroup([.. state.Cgroups]), Libc.EffectiveUser() == 0 && InstanceUsers.IsInstance(state.User) ? state.User : null);
+        : new(ProcessHandle.Adopt(state.Pid, state.StartTicks), new Cgroup([.. state.Cgroups]), Libc.EffectiveUser() == 0 && InstanceUsers.IsInstance(state.User) ? state.User : null, state.StopSignal);
 
-    /// <summary>Sends SIGTERM to the main process, which should stop its children.</summary>
-    public void Terminate() => main?.Signal(Libc.SigTerm);
+    /// <summary>Sends the stop signal to the main process, which should stop its children.</summary>
+    public void Terminate() => main?.Signal(stopSignal > 0 ? stopSignal : Libc.SigTerm);
 
     /// <summary>Sends SIGKILL to all. Returns whether any was still alive.</summary>
     public bool Kill()

@@ -1,5 +1,6 @@
 using System.Text;
 using Crux.Node;
+using Crux.Picket.Containers;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
 using Microsoft.Win32.SafeHandles;
@@ -10,6 +11,7 @@ namespace Crux.Picket.Launching;
 /// <remarks>
 /// .NET can't run code between fork and exec, so three small programs replace each other in one process:
 /// <c>flock</c> waits until the launcher has placed and recorded the process, <c>setpriv</c> drops privileges, and <c>env</c> sets the environment.
+/// For a container, <c>nsenter</c> drops the privileges, and <c>crun</c> does the rest.
 /// </remarks>
 internal sealed class Sandbox
 {
@@ -24,18 +26,24 @@ internal sealed class Sandbox
     private readonly InstanceFolder _folder;
     private readonly string? _artifact;
     private readonly string _socketFolder;
+    private readonly Container? _container;
 
     public Sandbox(LauncherSite site, StoredSpec stored, InstanceFolder folder)
     {
         (_site, _stored, _folder) = (site, stored, folder);
-        _artifact = site.Artifacts.PathOf(stored.Start.Spec);
+        _artifact = stored.Start.Spec.Image ? null : site.Artifacts.PathOf(stored.Start.Spec);
         _socketFolder = site.Isolation.Mounts ? Path.Combine(site.Folder, "node") : stored.Start.SocketFolder;
         if (site.Isolation.Mounts && Encoding.UTF8.GetByteCount(Path.Combine(_socketFolder, SocketName)) > CruxNodeOptions.MaxSocketPathBytes)
             _socketFolder = ShortSocketFolder;
-        Commands = new CommandLine(stored, folder, _artifact, site.Isolation.Users ? Path.Combine(_socketFolder, SocketName) : stored.Start.Socket, site.Runtime);
+        _container = stored.Start.Spec.Image ? new Container(site, stored, folder, _socketFolder) : null;
+        var socket = site.Isolation.Users ? Path.Combine(_container is null ? _socketFolder : ContainerPaths.Node, SocketName) : stored.Start.Socket;
+        Commands = new CommandLine(stored, folder, _artifact, socket, site.Runtime, PathOf);
     }
 
     public CommandLine Commands { get; }
+
+    /// <summary>What asks the main process to stop; 0 for SIGTERM.</summary>
+    public int StopSignal => _stored.Start.Spec.StopSignal is > 0 and var chosen ? chosen : _container?.Load().Config.StopSignal ?? 0;
 
     /// <summary>Checks that the instance could run <paramref name="invocation"/>.</summary>
     /// <exception cref="InstanceRefusedException">It could not.</exception>
@@ -43,9 +51,10 @@ internal sealed class Sandbox
 
     /// <summary>Starts a process. It runs the program only after <paramref name="admit"/> has returned.</summary>
     /// <param name="role">A file name. At most one process with this role runs at a time.</param>
+    /// <param name="beside">The instance's main process; null to start that.</param>
     /// <exception cref="InstanceRefusedException">The program is missing or can't be run.</exception>
     /// <exception cref="IOException">The machine refuses.</exception>
-    public ProcessHandle Start(string role, Invocation invocation, SafeFileHandle output, Action<ProcessHandle> admit)
+    public ProcessHandle Start(string role, Invocation invocation, StandardStreams streams, ProcessHandle? beside, Action<ProcessHandle> admit)
     {
         // If the launcher dies, its lock is released too. The link is then missing, so an unrecorded process exits instead of running the program.
         var (gatePath, link) = (Path.Combine(_folder.Root, $"{role}.gate"), Path.Combine(_folder.Root, $"{role}.setpriv"));
@@ -53,17 +62,12 @@ internal sealed class Sandbox
         File.Delete(gatePath);
         using var gate = Libc.Open(gatePath, Libc.ReadOnly | Libc.Create);
         Libc.Demand(Libc.Flock(gate, Libc.LockExclusive), $"lock {gatePath}");
-        // The first two programs run as root, so the instance's variables (think of LD_PRELOAD) travel under harmless names until env restores them.
-        var variables = invocation.Environment.Index().ToList();
-        string[] command =
-        [
-            Spawner.Tool("flock"), "--no-fork", "--shared", gatePath, link, "--no-new-privs", .. Credentials(), "--",
-            Spawner.Tool("env"), "-C", _folder.Work, "-S", string.Join(' ', variables.Select(it => $"{it.Item.Key}=${{V{it.Index}}}").Prepend("-i")),
-            // env would take a path with '=' for a variable.
-            .. invocation.Arguments[0].Contains('=') ? [Spawner.Tool("setpriv"), "--no-new-privs", "--"] : Array.Empty<string>(),
-            .. invocation.Arguments,
-        ];
-        var pid = Inside(invocation, () => Spawner.Start(command, variables.Select(it => $"V{it.Index}={it.Item.Value}"), output));
+        string[] first = [Spawner.Tool("flock"), "--no-fork", "--shared", gatePath, link, "--no-new-privs"];
+        // Out here, because the instance's view hides the images and the trash.
+        using var image = beside is null ? _container?.Reset() : null;
+        var pid = Inside(invocation, () => _container is null
+            ? StartProgram(first, invocation, streams)
+            : Spawner.Start([.. first, "--", .. beside is null ? _container.PrepareRun(image!, invocation, streams) : _container.PrepareExec(beside, invocation)], [], streams));
         ProcessHandle? process = null;
         try
         {
@@ -102,6 +106,23 @@ internal sealed class Sandbox
             throw new InstanceRefusedException($"{path} is neither a Linux program nor a script that starts with '#!'. Name its interpreter in 'exec'.");
     }
 
+    private string PathOf(VolumeSpec volume) => _site.Volumes.PathOf(VolumeId.Of(_stored.Start.Spec, volume));
+
+    private int StartProgram(string[] first, Invocation invocation, StandardStreams streams)
+    {
+        // The first two programs run as root, so the instance's variables (think of LD_PRELOAD) travel under harmless names until env restores them.
+        var variables = invocation.Environment.Index().ToList();
+        string[] command =
+        [
+            .. first, .. Credentials(), "--",
+            Spawner.Tool("env"), "-C", _folder.Work, "-S", string.Join(' ', variables.Select(it => $"{it.Item.Key}=${{V{it.Index}}}").Prepend("-i")),
+            // env would take a path with '=' for a variable.
+            .. invocation.Arguments[0].Contains('=') ? [Spawner.Tool("setpriv"), "--no-new-privs", "--"] : Array.Empty<string>(),
+            .. invocation.Arguments,
+        ];
+        return Spawner.Start(command, variables.Select(it => $"V{it.Index}={it.Item.Value}"), streams);
+    }
+
     private string[] Credentials()
     {
         if (!_site.Isolation.Users)
@@ -120,13 +141,16 @@ internal sealed class Sandbox
             return Checked();
         }
         Directory.CreateDirectory(_socketFolder);
+        _container?.Load();
         return MountView.Enter(() =>
         {
             using var socketFolder = OpenSocketFolder();
-            MountView.Expose([.. needed, _socketFolder]);
+            MountView.Expose([.. needed, .. _stored.Start.Spec.Volumes.Select(PathOf), _socketFolder]);
             if (socketFolder is not null)
                 MountView.Attach(socketFolder, _socketFolder);
-            return Checked();
+            if (_container is null)
+                AddUser();
+            return _container is null ? Checked() : work();
         });
 
         int Checked()
@@ -139,6 +163,20 @@ internal sealed class Sandbox
             }
             return work();
         }
+    }
+
+    // Some programs, such as PostgreSQL's initdb and ssh, refuse a uid that has no name.
+    private void AddUser()
+    {
+        const string Users = "/etc/passwd";
+        var path = Path.Combine(_folder.Root, "passwd");
+        if (!File.Exists(Users))
+            return;
+        var text = $"{File.ReadAllText(Users).TrimEnd('\n')}\n{InstanceName.Parse(_stored.Start.Spec.Instance)}:x:{_stored.User}:{_stored.User}::{_folder.Work}:/bin/sh\n";
+        if (!File.Exists(path) || File.ReadAllText(path) != text)
+            File.WriteAllText(path, text);
+        using var copy = Libc.Open(path, Libc.PathOnly);
+        MountView.Attach(copy, Users);
     }
 
     // The node chooses this path. So it is opened with the node's rights, must be the node's own, and is mounted at a path that the launcher chooses.

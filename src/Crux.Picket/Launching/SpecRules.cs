@@ -5,12 +5,17 @@ namespace Crux.Picket.Launching;
 /// <summary>Validates a spec. The launcher relies on nothing that the node has checked.</summary>
 internal static class SpecRules
 {
-    public const int MaxIdLength = 128, MaxPorts = 32, MaxSpecBytes = 96 * 1024;
+    public const int MaxIdLength = 128, MaxPorts = 32, MaxSpecBytes = 96 * 1024, MaxFilesBytes = 320 * 1024;
+
+    private const int MaxOfAKind = 32, MaxSignal = 31;
 
     /// <summary>What is wrong with <paramref name="spec"/>; null if nothing is. The text never quotes an argument or a value.</summary>
     public static string? FindProblem(InstanceSpec spec)
     {
-        if (spec.CalculateSize() > MaxSpecBytes)
+        var filesBytes = spec.Files.Sum(file => file.CalculateSize());
+        if (filesBytes > MaxFilesBytes)
+            return $"The templates of an instance may take {MaxFilesBytes / 1024} KiB with their values. Publish large files with the program.";
+        if (spec.CalculateSize() - filesBytes > MaxSpecBytes)
             return $"The command and environment of an instance may take {MaxSpecBytes / 1024} KiB. Put large values in a file.";
         if (spec.Id.Length is 0 or > MaxIdLength || spec.Id is "." or ".." || !spec.Id.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
             return $"An instance id needs 1 to {MaxIdLength} letters, digits, '-', '_' or '.'.";
@@ -22,7 +27,27 @@ internal static class SpecRules
             return "The limits 'cpu', 'memory' and 'stop within' can't be negative.";
         if (spec.Environment.Any(variable => !IsVariableName(variable.Name)))
             return "The name of an environment variable needs letters, digits, '_', '.', ':' or '-', and must start with a letter or '_'.";
-        return FindPortProblem(spec) ?? FindCheckProblem(spec) ?? FindTextProblem(spec);
+        return FindPortProblem(spec) ?? FindCheckProblem(spec) ?? FindResourceProblem(spec) ?? FindTextProblem(spec);
+    }
+
+    private static bool IsInner(string path) => !path.Contains('\0') && path.Split('/').All(part => part is not ("" or "." or ".."));
+
+    private static string? FindResourceProblem(InstanceSpec spec)
+    {
+        if (spec.Volumes.Count > MaxOfAKind || spec.Files.Count > MaxOfAKind || spec.Uses.Count > MaxOfAKind)
+            return $"An instance may have {MaxOfAKind} each of volumes, files and 'uses'.";
+        if (spec.ChangeSignal is < 0 or > MaxSignal || (spec.Image && spec.Artifact.Length == 0) || !spec.Listed.Concat(spec.Uses.Select(use => use.Service)).All(name => Selector.TryParse(name, out _, out _)))
+            return "The instance's signal, its image or the name of another service is not valid.";
+        if (spec.Uses.Any(use => !NetAddress.TryParse(use.Address, out var address) || address is not { IsV4: true, IsLoopback: true, Port: > 0 }))
+            return "'uses' needs an IPv4 loopback address and a port.";
+        if (spec.Volumes.Select(volume => VolumeId.Of(spec, volume)).Distinct().Count(id => VolumeId.TryParse(id.ToString(), out var read) && read == id) < spec.Volumes.Count)
+            return "Each volume needs a name of its own, of letters, digits, '-' and '_'.";
+        // For a process, a mount at a chosen path could replace a program that the launcher runs as root.
+        if (spec.Volumes.Any(volume => volume.Path.Length > 0 && !IsInContainer(volume.Path)) || spec.Files.Any(file => !IsInner(file.Path) && !IsInContainer(file.Path)))
+            return "The path of a volume or a file leads outside the instance. Only a container has absolute paths, and none may contain '..'.";
+        return null;
+
+        bool IsInContainer(string path) => spec.Image && path is ['/', .. var rest] && IsInner(rest);
     }
 
     private static bool IsVariableName(string name) =>
@@ -49,10 +74,11 @@ internal static class SpecRules
 
     private static string? FindTextProblem(InstanceSpec spec)
     {
-        var known = CommandLine.Variables(spec, "", "", "", spec.Ports.ToDictionary(port => port.Name, port => port.Number));
+        var known = CommandLine.Variables(spec, "", "", "", spec.Ports.ToDictionary(port => port.Name, port => port.Number), _ => "");
         var parts = spec.Command.Concat(spec.Check?.Command ?? []).Concat(spec.Environment.Select(variable => variable.Value ?? new())).SelectMany(template => template.Parts).ToList();
         if (spec.Function.Contains('\0') || parts.Any(part => part.Literal.Contains('\0')))
             return "An argument or a value contains a NUL character, which Linux can't pass to a program.";
+        parts.AddRange(spec.Files.SelectMany(file => file.Content?.Parts ?? []).Where(part => FileRenderer.ServiceOf(part) is null));
         return parts.FirstOrDefault(part => part.HasVariable && !known.ContainsKey(part.Variable)) is { } unknown
             ? $"${{{unknown.Variable}}} is not known. Use one of: {string.Join(", ", known.Keys)}."
             : null;

@@ -73,6 +73,7 @@ internal sealed class Supervisor : IDisposable
         Instances = { Table.All.Select(instance => instance.View).OrderBy(view => view.Spec.Id, StringComparer.Ordinal) },
         Warnings = { _site.Isolation.Warnings },
         Group = _site.Isolation.Group,
+        Volumes = { _site.Volumes.All },
     };
 
     public void Dispose()

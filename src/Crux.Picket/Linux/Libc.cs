@@ -10,7 +10,7 @@ internal static unsafe partial class Libc
     public const int ReadOnly = 0, WriteOnly = 1, ReadWrite = 2, Create = 0x40, NonBlocking = 0x800, CloseOnExec = 0x80000, PathOnly = 0x200000;
     public const int LockShared = 1, LockExclusive = 2, LockNoWait = 4, Unlock = 8;
     public const int Interrupted = 4, TryAgain = 11;
-    public const int BootClock = 7;
+    public const int BootClock = 7, CurrentDirectory = -100;
     public const uint OwnerReadWrite = 0x180;
 
     private const string Library = "libc";
@@ -41,13 +41,38 @@ internal static unsafe partial class Libc
     public static string ProcPath(this SafeHandle handle) => $"/proc/self/fd/{handle.Number()}";
 
     /// <summary>The owner of what <paramref name="path"/> leads to.</summary>
-    public static uint OwnerOf(string path)
+    public static uint OwnerOf(string path) => OwnersOf(path).User;
+
+    public static (uint User, uint Group) OwnersOf(string path)
     {
-        const int CurrentDirectory = -100, WantOwner = 8, OwnerField = 5;
+        const int WantOwners = 8 | 16, OwnerField = 5;
         var status = stackalloc uint[64];
-        Demand(Statx(CurrentDirectory, path, 0, WantOwner, status), $"inspect {path}");
-        return status[OwnerField];
+        Demand(Statx(CurrentDirectory, path, 0, WantOwners, status), $"inspect {path}");
+        return (status[OwnerField], status[OwnerField + 1]);
     }
+
+    /// <summary>Changes the owner, of a symbolic link itself.</summary>
+    public static void GiveTo(string path, uint user, uint group) => Demand(ChangeOwner(path, user, group), $"change the owner of {path}");
+
+    public static (SafeFileHandle Reader, SafeFileHandle Writer) CreatePipe()
+    {
+        var ends = stackalloc int[2];
+        Demand(Pipe(ends, CloseOnExec), "create a pipe");
+        return (new(ends[0], ownsHandle: true), new(ends[1], ownsHandle: true));
+    }
+
+    /// <summary>Puts a directory's entries on disk, or all of its file system.</summary>
+    public static void Flush(string directory, bool wholeFileSystem = false)
+    {
+        using var handle = Open(directory, ReadOnly);
+        Demand(wholeFileSystem ? SyncFileSystem(handle) : SyncFile(handle), $"flush {directory}");
+    }
+
+    [LibraryImport(Library, EntryPoint = "socket", SetLastError = true)]
+    public static partial int Socket(int family, int type, int protocol);
+
+    [LibraryImport(Library, EntryPoint = "umount2", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int Unmount(string target, int flags);
 
     [LibraryImport(Library, EntryPoint = "geteuid")]
     public static partial uint EffectiveUser();
@@ -73,7 +98,7 @@ internal static unsafe partial class Libc
     public static partial int WaitPid(int pid, out int status, int options);
 
     [LibraryImport(Library, EntryPoint = "syscall", SetLastError = true)]
-    public static partial int Syscall(nint number, nint first, nint second, nint third, nint fourth);
+    public static partial int Syscall(nint number, nint first, nint second, nint third, nint fourth, nint fifth = 0);
 
     [LibraryImport(Library, EntryPoint = "ioctl", SetLastError = true)]
     public static partial int Ioctl(SafeFileHandle file, nuint request, void* argument);
@@ -137,6 +162,12 @@ internal static unsafe partial class Libc
 
     [LibraryImport(Library, EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Statx(int directory, string path, int flags, uint mask, uint* status);
+
+    [LibraryImport(Library, EntryPoint = "fsync", SetLastError = true)]
+    private static partial int SyncFile(SafeFileHandle file);
+
+    [LibraryImport(Library, EntryPoint = "syncfs", SetLastError = true)]
+    private static partial int SyncFileSystem(SafeFileHandle file);
 
     [LibraryImport(Library, EntryPoint = "clock_gettime", SetLastError = true)]
     private static partial int ClockGetTime(int clock, long* time);

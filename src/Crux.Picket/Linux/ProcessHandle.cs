@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Picket.Linux;
@@ -6,7 +7,7 @@ namespace Crux.Picket.Linux;
 internal sealed unsafe class ProcessHandle : IDisposable
 {
     private const int SendSignal = 424, OpenPidFd = 434;
-    private const int NoHang = 1;
+    private const int NoHang = 1, SigStop = 19;
 
     private ProcessHandle(SafeFileHandle handle, int pid, ulong startTicks) => (Handle, Pid, StartTicks) = (handle, pid, startTicks);
 
@@ -50,6 +51,16 @@ internal sealed unsafe class ProcessHandle : IDisposable
             if (held)
                 Handle.DangerousRelease();
         }
+    }
+
+    /// <summary>Kills the process group of a child that has not been reaped, and those of its children: crun starts a command in a new session.</summary>
+    public void KillGroups()
+    {
+        var children = $"/proc/{Pid}/task/{Pid}/children";
+        Signal(SigStop);
+        foreach (var child in File.Exists(children) ? File.ReadAllText(children).Split(' ', StringSplitOptions.RemoveEmptyEntries) : [])
+            Libc.Kill(-int.Parse(child, CultureInfo.InvariantCulture), Libc.SigKill);
+        Libc.Kill(-Pid, Libc.SigKill);
     }
 
     public bool WaitForExit(TimeSpan limit) => Poller.Wait([Handle.Number()], limit).Count > 0;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Crux.Node.Systems;
 
 namespace Crux.Picket.Linux;
 
@@ -36,12 +37,12 @@ internal sealed record ProcessStat(bool IsZombie, int Session, ulong StartTicks,
             .Where(pid => pid > 0 && Of(pid) is { IsZombie: false } stat && matches(pid, stat)),
     ];
 
-    /// <summary>Whether the real uid of a process is <paramref name="user"/>.</summary>
+    /// <summary>Whether the real uid of a process is <paramref name="user"/>, or in its block.</summary>
     public static bool RunsAs(int pid, uint user)
     {
         try
         {
-            return File.ReadLines($"/proc/{pid}/status").Any(line => line.StartsWith($"Uid:\t{user}\t", StringComparison.Ordinal));
+            return File.ReadLines($"/proc/{pid}/status").Any(line => line.Split('\t') is ["Uid:", var real, ..] && InstanceUsers.OwnerOf(uint.Parse(real, CultureInfo.InvariantCulture)) == user);
         }
         catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
         {

@@ -1,9 +1,8 @@
 using System.Runtime.InteropServices;
-using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Picket.Linux;
 
-/// <summary>Starts a process with <c>posix_spawn</c>: in a new session, with default signal handling and no input.</summary>
+/// <summary>Starts a process with <c>posix_spawn</c>: in a new session, with default signal handling.</summary>
 internal static unsafe partial class Spawner
 {
     private const string Library = "libc";
@@ -12,19 +11,20 @@ internal static unsafe partial class Spawner
     // Larger than posix_spawnattr_t, posix_spawn_file_actions_t and sigset_t in glibc and musl.
     private const int OpaqueWords = 128;
 
-    private static readonly string[] SystemFolders = ["/usr/bin", "/bin", "/usr/sbin", "/sbin"];
+    private static readonly string[] SystemFolders = ["/usr/bin", "/bin", "/usr/sbin", "/sbin", "/usr/local/bin"];
 
     // One at a time: until its exec a child holds copies of all descriptors, and a copy that is open for writing makes another exec fail with ETXTBSY.
     private static readonly Lock Gate = new();
 
     /// <summary>The path of a program of util-linux or coreutils. PATH is not consulted.</summary>
     /// <exception cref="IOException">It is not installed.</exception>
-    public static string Tool(string name) => SystemFolders.Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists)
+    public static string Tool(string name) => FindTool(name)
         ?? throw new IOException($"The program '{name}' is missing on this machine. Install util-linux and coreutils.");
 
+    public static string? FindTool(string name) => SystemFolders.Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
+
     /// <summary>Returns the pid. The child shares the calling thread's mount namespace. The caller must reap it.</summary>
-    /// <param name="output">Becomes standard output and standard error.</param>
-    public static int Start(IReadOnlyList<string> command, IEnumerable<string> environment, SafeFileHandle output)
+    public static int Start(IReadOnlyList<string> command, IEnumerable<string> environment, StandardStreams streams)
     {
         var actions = stackalloc long[OpaqueWords];
         var attributes = stackalloc long[OpaqueWords];
@@ -35,7 +35,7 @@ internal static unsafe partial class Spawner
         Demand(InitActions(actions) | InitAttributes(attributes));
         try
         {
-            Demand(AddDup(actions, input.Number(), 0) | AddDup(actions, output.Number(), 1) | AddDup(actions, output.Number(), 2));
+            Demand(AddDup(actions, (streams.Input ?? input).Number(), 0) | AddDup(actions, streams.Output.Number(), 1) | AddDup(actions, (streams.Error ?? streams.Output).Number(), 2));
             CloseOthers(actions);
             new Span<long>(signals, OpaqueWords).Clear();
             Demand(SetMask(attributes, signals));

@@ -47,7 +47,7 @@ internal sealed class LauncherCall(NetworkStream stream) : IAsyncDisposable
     {
         try
         {
-            var reply = await Wire.ReadReplyAsync(stream, cancellationToken);
+            var reply = await Wire.ReadAsync(Reply.Parser, stream, Wire.MaxReplyBytes, cancellationToken);
             return reply.Problem.Length == 0 ? reply : throw new InstanceRefusedException(reply.Problem);
         }
         catch (IOException problem)

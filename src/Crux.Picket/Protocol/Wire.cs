@@ -45,13 +45,14 @@ internal static class Wire
     }
 
     /// <exception cref="IOException">The stream ends, or holds no such message.</exception>
-    public static async Task<Reply> ReadReplyAsync(Stream stream, CancellationToken cancellationToken)
+    public static async Task<T> ReadAsync<T>(MessageParser<T> parser, Stream stream, int maxBytes, CancellationToken cancellationToken)
+        where T : IMessage<T>
     {
         var head = new byte[sizeof(int)];
         await stream.ReadExactlyAsync(head, cancellationToken);
-        var body = new byte[LengthOf(head, MaxReplyBytes)];
+        var body = new byte[LengthOf(head, maxBytes)];
         await stream.ReadExactlyAsync(body, cancellationToken);
-        return Reply.Parser.ParseFrom(body);
+        return parser.ParseFrom(body);
     }
 
     private static int LengthOf(byte[] head, int max) => BinaryPrimitives.ReadInt32LittleEndian(head) is >= 0 and var length && length <= max

@@ -43,7 +43,7 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
     public DeanReport Report(NodeInventory inventory)
     {
         lock (_gate)
-            return _witness.AddTo(new DeanReport { Inventory = inventory, Epoch = machine.Share?.Stored.Epoch ?? 0, Instances = { machine.Report() } });
+            return _witness.AddTo(new DeanReport { Inventory = inventory, Epoch = machine.Share?.Stored.Epoch ?? 0, Instances = { machine.Report() }, Volumes = { _picket.Volumes } });
     }
 
     /// <summary>Takes proctor's share; false if it is older than the node's. One caller at a time.</summary>
@@ -98,7 +98,7 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
     private async Task StepAsync(CancellationToken cancellationToken)
     {
         await Adopted.WaitAsync(cancellationToken);
-        var requests = new List<Task>();
+        var (requests, rendering) = (new List<Task>(), Task.CompletedTask);
         try
         {
             while (true)
@@ -112,6 +112,8 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
                 requests.RemoveAll(request => request.IsCompletedSuccessfully);
                 requests.AddRange(step.Stops.Select(id => AskPicketAsync(id, () => _picket.StopAsync(id, cancellationToken))));
                 requests.AddRange(step.Starts.Select(spec => StartAsync(spec, cancellationToken)));
+                if (rendering.IsCompleted)
+                    requests.Add(rendering = RenderAsync(cancellationToken));
                 await _wakeup.WaitAsync(hasRequests ? DeanMachine.RetryDelay : Timeout.InfiniteTimeSpan, cancellationToken);
             }
         }
@@ -122,16 +124,36 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
         }
     }
 
+    private async Task RenderAsync(CancellationToken cancellationToken)
+    {
+        List<InstanceSpec> specs;
+        lock (_gate)
+            specs = [.. machine.WithNewFiles];
+        foreach (var spec in specs)
+        {
+            try
+            {
+                await _picket.RenderAsync(await RevealAsync(spec, cancellationToken), cancellationToken);
+            }
+            catch (Exception problem) when (problem is SecretException or InstanceRefusedException)
+            {
+                reporter.FilesDelayed(spec.Id, problem.Message);
+            }
+        }
+    }
+
     private async Task StartAsync(InstanceSpec spec, CancellationToken cancellationToken)
     {
         var (refusal, mayPass) = ("", false);
         try
         {
-            var path = spec.Artifact.Length == 0 ? null : await _pastiche.FetchAsync(Checksum.Parse(spec.Artifact), cancellationToken);
+            var paths = new List<string>();
+            foreach (var sum in ListedService.ChecksumsOf(spec))
+                paths.Add(await _pastiche.FetchAsync(Checksum.Parse(sum), cancellationToken));
             spec = await RevealAsync(spec, cancellationToken);
             // A fetch can take minutes, and the share may have changed.
             if (IsWanted(spec.Id))
-                await _picket.StartAsync(spec, path, cancellationToken);
+                await _picket.StartAsync(spec, paths, cancellationToken);
         }
         catch (Exception problem) when (problem is IOException or SecretException or InstanceRefusedException or FormatException or UnauthorizedAccessException)
         {
@@ -144,6 +166,9 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
     private async Task<InstanceSpec> RevealAsync(InstanceSpec spec, CancellationToken cancellationToken)
     {
         if (spec.Secrets.Count == 0 || machine.Share?.Stored is not { } share || share.Assignments.FirstOrDefault(it => it.Spec.Id == spec.Id) is not { } stored)
+            return spec;
+        // Its files may have changed meanwhile, together with the manifest.
+        if ((spec = stored.Spec).Secrets.Count == 0)
             return spec;
         var manifest = new Document(share.Manifests[stored.Assignment.Digest].Memory).Manifest ?? throw new InstanceRefusedException("This fulcrum can't read the service's manifest. Upgrade it.");
         return SpecMapper.Reveal(spec, await node.Get<ManifestSystem>().ReadSecretsAsync(manifest, spec.Secrets.Select(secret => secret.Name), cancellationToken));

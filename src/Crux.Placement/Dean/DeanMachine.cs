@@ -1,5 +1,6 @@
 using Crux.Machines.Registry;
 using Crux.Picket;
+using Crux.Placement.Lists;
 
 namespace Crux.Placement.Dean;
 
@@ -24,7 +25,14 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
     public IReadOnlyList<InstanceStatus> Statuses { get; set; } = [];
 
     /// <summary>Whether a request is open, and <see cref="Step"/> must be called again even if nothing changes.</summary>
-    public bool HasRequests => _starts.Count > 0 || _stops.Count > 0;
+    public bool HasRequests => _starts.Count > 0 || _stops.Count > 0 || WithNewFiles.Any();
+
+    /// <summary>The running instances whose files picket has yet to get.</summary>
+    public IEnumerable<InstanceSpec> WithNewFiles =>
+        from instance in Wanted
+        join status in Live on instance.Spec.Id equals status.Id
+        where status.FilesDigest != instance.Spec.FilesDigest
+        select instance.Spec;
 
     private IEnumerable<WantedInstance> Wanted => local.Concat(Share?.Stored.Assignments.Select(it => new WantedInstance(it.Spec, it.Assignment)) ?? []);
 
@@ -33,7 +41,7 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
     public Duties Duties => Share?.Stored.Duties ?? new();
 
     /// <summary>The checksums that must stay in the node's cache.</summary>
-    public IEnumerable<string> Needed => Wanted.Select(instance => instance.Spec.Artifact).Concat(Duties.Keep).Concat(Duties.Fetch);
+    public IEnumerable<string> Needed => Wanted.SelectMany(instance => ListedService.ChecksumsOf(instance.Spec)).Concat(Duties.Keep).Concat(Duties.Fetch);
 
     /// <summary>Which calls each instance of a list gets, the newest first. One that is being stopped gets none.</summary>
     public List<(string Instance, Staging Staging)> Stages()
@@ -65,6 +73,7 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
         var starts = wanted.Values
             .Where(instance => !live.ContainsKey(instance.Spec.Id) && (!_starts.TryGetValue(instance.Spec.Id, out var attempt) || attempt.RetryAt <= now))
             .Where(instance => !instance.Spec.Ports.Any(port => heldPorts.Contains(port.Number)) && FindUnmet(instance) is null)
+            .Where(instance => instance.Spec.Volumes.Count == 0 || !leaving.Exists(status => status.Index == instance.Spec.Index && InstanceStates.ApiOf(status.Instance) == instance.Assignment?.Service))
             .Select(instance => instance.Spec).ToList();
         foreach (var spec in starts)
             _starts[spec.Id] = _starts.GetValueOrDefault(spec.Id, new Attempt()) with { RetryAt = Instant.Never };

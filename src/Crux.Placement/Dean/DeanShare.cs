@@ -27,9 +27,10 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
         var assignments = offer.Assignments.DistinctBy(assignment => assignment.Id).ToList();
         stored.Assignments.AddRange(assignments.Select(assignment => known.GetValueOrDefault(assignment.Id)).OfType<StoredAssignment>());
         stored.Manifests.Add(Stored.Manifests.Where(it => stored.Assignments.Any(kept => kept.Assignment.Digest == it.Key)).ToDictionary());
+        TakeFiles(stored, offer, offered, signatures);
         foreach (var alike in assignments.Where(assignment => !known.ContainsKey(assignment.Id)).GroupBy(assignment => (assignment.Service, assignment.Digest)))
         {
-            var (service, reason) = Resolve(alike.First(), offered, offer.Supplements, signatures);
+            var (service, reason) = Resolve(alike.First(), offered, offer, signatures);
             foreach (var assignment in alike)
             {
                 if (service is null || assignment.Index < 0 || stored.Assignments.Count >= MaxInstances)
@@ -55,14 +56,28 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
             [.. Refused, .. isKnown[false].Select(it => (it.Assignment, reason))]);
     }
 
-    private static (ListedService? Service, string Reason) Resolve(Assignment assignment, List<(AppliedList List, string? Problem)> offered, IEnumerable<Supplement> supplements, Signatures signatures)
+    // Files that can't be verified stay as they are.
+    private static void TakeFiles(StoredShare stored, Share offer, List<(AppliedList List, string? Problem)> offered, Signatures signatures)
+    {
+        foreach (var (place, old) in stored.Assignments.Index().Where(it => !IsWanted(offer, it.Item.Assignment, it.Item.Spec.FilesDigest)).ToList())
+        {
+            if (Resolve(old.Assignment, offered, offer, signatures).Service is not { } service)
+                continue;
+            stored.Assignments[place] = new StoredAssignment { Assignment = old.Assignment, Spec = service.SpecFor(old.Spec.Id, old.Spec.Index) };
+            stored.Manifests[service.Digest] = Document.BytesOf(service.Sources.Manifest);
+        }
+    }
+
+    private static bool IsWanted(Share offer, Assignment assignment, string filesDigest) => (offer.Duties?.FilesDigests.GetValueOrDefault(assignment.Digest) ?? filesDigest) == filesDigest;
+
+    private static (ListedService? Service, string Reason) Resolve(Assignment assignment, List<(AppliedList List, string? Problem)> offered, Share offer, Signatures signatures)
     {
         var matches =
             from it in offered.OrderBy(it => it.Problem is not null)
             from listed in it.List.Services
             where listed.Name == assignment.Service
-            from version in supplements.Where(more => more.Service == listed.Name).Select(more => listed.With(Document.Of(more.Artifact), Document.Of(more.Manifest))).Prepend(listed)
-            where version.Problem is null && version.Digest == assignment.Digest
+            from version in offer.Supplements.Where(more => more.Service == listed.Name).Select(more => listed.With(Document.Of(more.Artifact), Document.Of(more.Manifest))).Prepend(listed)
+            where version.Problem is null && version.Digest == assignment.Digest && IsWanted(offer, assignment, version.FilesDigest)
             select ((ListedService?)version, it.Problem);
         var (service, problem) = matches.FirstOrDefault((null, offered.Find(it => it.List.Name == assignment.List).Problem));
         if (problem is not null)

@@ -1,6 +1,9 @@
 using Crux.Khan.Planning;
 using Crux.Node.Systems;
 using Crux.Pastiche;
+using Crux.Picket;
+using Crux.Placement.Commands;
+using Crux.Placement.Lists;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,6 +18,8 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
     private IReadOnlyDictionary<string, string> _attributes = new Dictionary<string, string>();
     private (List<WantedInstance> Instances, List<string> Warnings) _local = ([], []);
     private volatile DeanDriver? _driver;
+
+    public IReadOnlyList<Google.Protobuf.Reflection.ServiceDescriptor> OperatorServices => [CommandDesk.Descriptor];
 
     public IEnumerable<string> Warnings => _local.Warnings.Concat(_driver?.DiskProblem is { } problem ? [problem] : []);
 
@@ -32,7 +37,13 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
 
     public void AddServices(IServiceCollection services) => services.AddSingleton(this);
 
-    public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<DeanPeersService>();
+    public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<CommandDeskService>();
+
+    public void MapPeerServices(IEndpointRouteBuilder routes)
+    {
+        routes.MapGrpcService<DeanPeersService>();
+        routes.MapGrpcService<CommandPeersService>();
+    }
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -52,7 +63,10 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
     {
         try
         {
-            _attributes = (await node.Orders.LookAsync(cancellationToken)).Attributes;
+            var attributes = (await node.Orders.LookAsync(cancellationToken)).Attributes.ToDictionary();
+            if (PicketSystem.HasContainerRuntime)
+                attributes[ImageRules.RuntimeAttribute] = "installed";
+            _attributes = attributes;
         }
         catch (InvalidOperationException)
         {

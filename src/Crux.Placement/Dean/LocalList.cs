@@ -11,7 +11,7 @@ namespace Crux.Placement.Dean;
 public sealed class LocalList
 {
     /// <summary>No id of proctor's starts so, since no service's name does.</summary>
-    private const string IdPrefix = "crux.local.";
+    public const string IdPrefix = "crux.local.";
     private const int DigestDigits = 12;
 
     private readonly Dictionary<string, ListedService> _services;
@@ -33,7 +33,9 @@ public sealed class LocalList
         {
             if (statement.Program.IsExclusive)
                 errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can't have an exclusive service.", "Put it in a list for 'crux apply'."));
-            else if (!ListedService.TryCreate(InstanceStates.LocalList, document: null, statement, artifact: null, out var service, out _))
+            else if (statement.Program is { IsJob: true } or { Volumes.Count: > 0 } or { Files.Count: > 0 })
+                errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can't have a job, a volume or a template.", "Put it in a list for 'crux apply'."));
+            else if (!ListedService.TryCreate(InstanceStates.LocalList, document: null, statement, artifact: null, new Dictionary<string, string>(), out var service, out _))
                 errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can only run installed programs.", "Give it an 'exec' with an absolute path."));
             else if (service.ReadsManifest)
                 errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can't read a manifest or a secret.", "Put it in a list for 'crux apply'."));

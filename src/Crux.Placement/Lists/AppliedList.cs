@@ -1,4 +1,6 @@
 using Crux.Khan;
+using Crux.Pastiche;
+using Crux.Store;
 
 namespace Crux.Placement.Lists;
 
@@ -10,6 +12,10 @@ internal sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Lis
     public Document? Document { get; init; }
 
     public long Revision { get; init; }
+
+    /// <summary>The writes that have pastiche delete its images, except those of <paramref name="successors"/>, once nothing else needs them.</summary>
+    public IEnumerable<InfoWrite> ReleaseImages(IEnumerable<ListedService> successors, DateTimeOffset now) =>
+        Services.SelectMany(service => service.OwnFiles).Except(successors.SelectMany(service => service.OwnFiles)).Select(sum => ReleasedFiles.Release(sum, now));
 
     public static AppliedList Read(Document document) =>
         document.Parse(ListBody.Parser) is { } body ? Of(body, document) : new("", new ListBody(), [], "it is not a signed list");
@@ -27,7 +33,7 @@ internal sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Lis
         var services = new List<ListedService>();
         foreach (var statement in khan.Services)
         {
-            if (!ListedService.TryCreate(body.Name, document, statement, artifacts[statement.Name].FirstOrDefault(), out var service, out var problem))
+            if (!ListedService.TryCreate(body.Name, document, statement, artifacts[statement.Name].FirstOrDefault(), body.Templates, out var service, out var problem))
                 return Unreadable(problem);
             services.Add(service);
         }

@@ -5,6 +5,7 @@ using Crux.Khan.Model;
 using Crux.Placement.Rollouts;
 using Crux.Store;
 using Crux.Store.Manifests;
+using Google.Protobuf;
 
 namespace Crux.Placement.Lists;
 
@@ -31,6 +32,14 @@ internal sealed record Intent
 
     /// <summary>By service.</summary>
     public ImmutableDictionary<string, StoredRollout> Rollouts { get; init; } = [];
+
+    /// <summary>By job. Nobody changes a record; one that can't be parsed is empty, and so has no known version.</summary>
+    public ImmutableDictionary<string, JobRecord> Jobs { get; init; } = [];
+
+    public ImmutableDictionary<string, long> JobRequests { get; init; } = [];
+
+    /// <summary>By volume id, with the same rules as <see cref="Jobs"/>.</summary>
+    public ImmutableDictionary<string, VolumeBinding> Volumes { get; init; } = [];
 
     /// <summary>What the rollouts refer to, by hash.</summary>
     public ImmutableDictionary<string, Document> Documents { get; init; } = [];
@@ -64,7 +73,11 @@ internal sealed record Intent
         var names = list.Services.Select(service => service.Name).ToHashSet();
         if (Services.FirstOrDefault(service => service.List != list.Name && names.Contains(service.Name)) is { } taken)
             return $"The list '{taken.List}' already runs '{taken.Name}'. Change it there, or remove it from there first; 'crux lists {taken.List}' shows that list.";
-        return ServiceOrder.FindCycle([.. With(list).Services.Select(service => service.Statement)]) is { } cycle
+        var all = With(list).Services.ToDictionary(service => service.Name);
+        var statements = all.Values.Select(service => service.Statement).ToList();
+        if (ServiceOrder.FindCycle(statements, service => all[service.Name].ReplacedAfter) is { } loop)
+            return $"These services list each other's addresses in files, so each restart would cause the next: {string.Join(" -> ", loop)}. Give one 'on change signal HUP' or 'on change ignore'.";
+        return ServiceOrder.FindCycle(statements) is { } cycle
             ? $"With the other lists, these services would depend on each other: {string.Join(" -> ", cycle)}. Remove one 'nodes', 'near' or 'after'."
             : null;
     }
@@ -88,6 +101,9 @@ internal sealed record Intent
             IntentKeys.Lists => value is null ? this with { Lists = Lists.Remove(name) } : With(Named(new Document(value).List, name) with { Revision = revision }),
             IntentKeys.Drains when NodeId.TryParse(name, out var node) => this with { Drains = value is null ? Drains.Remove(node) : Drains.SetItem(node, Encoding.UTF8.GetString(value)) },
             IntentKeys.Restarts => this with { Restarts = value is null ? Restarts.Remove(name) : Restarts.SetItem(name, revision) },
+            IntentKeys.Jobs => this with { Jobs = Set(Jobs, name, value, JobRecord.Parser) },
+            IntentKeys.JobRequests => this with { JobRequests = value is null ? JobRequests.Remove(name) : JobRequests.SetItem(name, revision) },
+            IntentKeys.Volumes => this with { Volumes = Set(Volumes, name, value, VolumeBinding.Parser) },
             IntentKeys.Updates => this with { Updates = Set(Updates, name, value) },
             IntentKeys.Documents => this with { Documents = Set(Documents, name, value) },
             IntentKeys.Rollouts => this with { Rollouts = value is null ? Rollouts.Remove(name) : Rollouts.SetItem(name, StoredRollout.Read(value, revision)) },
@@ -102,6 +118,19 @@ internal sealed record Intent
 
     private static ImmutableDictionary<string, Document> Set(ImmutableDictionary<string, Document> documents, string key, byte[]? value) =>
         value is null ? documents.Remove(key) : documents.SetItem(key, new Document(value));
+
+    private static ImmutableDictionary<string, T> Set<T>(ImmutableDictionary<string, T> records, string key, byte[]? value, MessageParser<T> parser)
+        where T : IMessage<T>, new()
+    {
+        try
+        {
+            return value is null ? records.Remove(key) : records.SetItem(key, parser.ParseFrom(value));
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return records.SetItem(key, new());
+        }
+    }
 
     private static AppliedList Named(AppliedList list, string name) =>
         list.Name == name ? list : list with { Name = name, Services = [], Problem = list.Problem ?? "it was signed under another name" };

@@ -29,7 +29,16 @@ internal static class IntentKeys
     /// <summary>Followed by a service's name; the value is a <see cref="RolloutRecord"/>.</summary>
     public const string Rollouts = Prefix + "rollouts/";
 
-    /// <summary>Written with each of proctor's changes to rollouts, so that a delayed one fails.</summary>
+    /// <summary>Followed by a job's name; the value is a <see cref="JobRecord"/>.</summary>
+    public const string Jobs = Prefix + "jobs/";
+
+    /// <summary>Followed by a job's name. A run begins after each new revision of the key.</summary>
+    public const string JobRequests = Prefix + "job-requests/";
+
+    /// <summary>Followed by a volume's id; the value is a <see cref="VolumeBinding"/>.</summary>
+    public const string Volumes = Prefix + "volumes/";
+
+    /// <summary>Written with each of proctor's changes to rollouts, jobs and volumes, so that a delayed one fails.</summary>
     public const string RolloutsLock = Prefix + "rollouts-lock";
 
     /// <summary>Followed by a hash: proctor's copy of a signed document that a rollout needs.</summary>

@@ -1,7 +1,9 @@
 using System.Collections.ObjectModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
+using Crux.Khan;
 using Crux.Khan.Model;
+using Crux.Pastiche;
 using Crux.Picket;
 using Google.Protobuf;
 
@@ -15,18 +17,36 @@ internal sealed record ListedService
 
     private readonly Service _written;
     private readonly InstanceSpec _spec;
+    private readonly IReadOnlyList<FileTemplate> _templates;
 
-    private ListedService(string list, Service written, ListArtifact artifact, ServiceSources sources)
+    private ListedService(string list, Service written, IReadOnlyList<FileTemplate> templates, ListArtifact artifact, ServiceSources sources)
     {
         var manifest = sources.Manifest?.Manifest;
         var binder = new ManifestBinder(written, manifest?.Values ?? ReadOnlyDictionary<string, string>.Empty);
         var mapper = new SpecMapper(binder);
-        (List, Artifact, Sources, Statement, _written, _spec) = (list, artifact, sources, binder.BindPlacement(), written, mapper.Map(written.Program, artifact));
-        _spec.Secrets.AddRange(mapper.Secrets.Select(name => new SecretUse { Name = name, Reference = manifest?.Secrets.GetValueOrDefault(name) ?? "" }));
+        (List, Artifact, Sources, _written, _templates, _spec) = (list, artifact, sources, written, templates, mapper.Map(written.Program, artifact));
+        Statement = binder.BindPlacement() with { Needs = ImageRules.NeedsOf(artifact) };
+        string? withoutFiles = null;
+        if (templates.Count > 0 && written.Program.ChangeSignal is { } signal)
+        {
+            _spec.ChangeSignal = signal;
+            withoutFiles = HashWithSecrets();
+        }
+        mapper.AddFiles(_spec, written.Program, templates);
+        var whole = HashWithSecrets();
+        (Digest, _spec.FilesDigest) = withoutFiles is null ? (whole, "") : (withoutFiles, whole);
+        // After the digest: an image's configuration names their content, however they are compressed.
+        _spec.Layers.AddRange(_spec.Image ? artifact.Layers : []);
         ReadsManifest = binder.Used.Count + mapper.Secrets.Count > 0;
-        Problem = binder.Problem ?? _spec.Secrets.Where(secret => secret.Reference.Length == 0)
+        Problem = ImageRules.FindProblem(written, artifact) ?? binder.Problem ?? _spec.Secrets.Where(secret => secret.Reference.Length == 0)
             .Select(secret => $"'{Name}' reads secret.{secret.Name}, which is not set. Run 'crux secret set {Name} {secret.Name}'").FirstOrDefault();
-        Digest = Convert.ToHexStringLower(SHA256.HashData(_spec.ToByteArray()).AsSpan(0, DigestBytes));
+
+        string HashWithSecrets()
+        {
+            _spec.Secrets.Clear();
+            _spec.Secrets.AddRange(mapper.Secrets.Select(name => new SecretUse { Name = name, Reference = manifest?.Secrets.GetValueOrDefault(name) ?? "" }));
+            return HashOf(_spec);
+        }
     }
 
     public string List { get; }
@@ -52,11 +72,30 @@ internal sealed record ListedService
     /// </summary>
     public string Digest { get; }
 
+    /// <summary>Changes when running processes must get new files; empty unless the statement has <c>on change signal</c> or <c>ignore</c>.</summary>
+    public string FilesDigest => _spec.FilesDigest;
+
+    public bool IsJob => _spec.Job;
+
+    /// <summary>The checksums that a node needs to start it.</summary>
+    public IEnumerable<string> Checksums => ChecksumsOf(_spec);
+
+    /// <summary>The files of an image that the list names itself. They have no muster record that would keep or release them.</summary>
+    public IEnumerable<Checksum> OwnFiles => Statement.Program.Image is { Length: > 0 } ? Checksums.Where(sum => Checksum.TryParse(sum, out _, out _)).Select(Checksum.Parse) : [];
+
+    /// <summary>The services whose changed addresses replace its instances.</summary>
+    public IEnumerable<string> ReplacedAfter => _spec.HasChangeSignal || IsJob ? [] : _spec.Listed.Select(name => Selector.Parse(name).Api);
+
     /// <summary>The statement as <c>crux plan</c> compares it.</summary>
-    public IEnumerable<string> Lines => _spec.Artifact.Length == 0 ? Statement.Lines : [.. Statement.Lines, $"# {Instance} is {_spec.Artifact}"];
+    public IEnumerable<string> Lines =>
+        [.. Statement.Lines, .. Checksums.Take(1).Select(sum => $"# {Instance} is {sum}"), .. _spec.Files.Select(file => $"# the template of {file.Path} is {HashOf(file)}")];
+
+    public static IEnumerable<string> ChecksumsOf(InstanceSpec spec) => spec.Artifact.Length == 0 ? [] : spec.Layers.Prepend(spec.Artifact);
 
     /// <summary>The service as its list alone describes it.</summary>
-    public static bool TryCreate(string list, Document? document, Service statement, ListArtifact? artifact, [NotNullWhen(true)] out ListedService? service, [NotNullWhen(false)] out string? problem)
+    public static bool TryCreate(
+        string list, Document? document, Service statement, ListArtifact? artifact, IReadOnlyDictionary<string, string> texts,
+        [NotNullWhen(true)] out ListedService? service, [NotNullWhen(false)] out string? problem)
     {
         (service, problem) = (null, null);
         if (statement.Program.IsInstalled)
@@ -66,7 +105,13 @@ internal sealed record ListedService
             problem = $"'{statement.Name}' on line {statement.Line} has no program: it needs an 'exec' with an absolute path";
             return false;
         }
-        service = new ListedService(list, statement, artifact, new ServiceSources(document));
+        var templates = statement.Program.Files.Where(file => texts.ContainsKey(file.Source)).Select(file => FileTemplate.Read(texts[file.Source], statement)).ToList();
+        if (templates.Count(template => template.Errors.Count == 0) < statement.Program.Files.Count)
+        {
+            problem = $"a template of '{statement.Name}' is missing, or this fulcrum finds an error in it";
+            return false;
+        }
+        service = new ListedService(list, statement, templates, artifact, new ServiceSources(document));
         return true;
     }
 
@@ -84,13 +129,13 @@ internal sealed record ListedService
         };
         return chosen is null || InstanceStates.ApiOf(chosen.Instance) != Name
             ? this with { Problem = $"the list '{List}' runs an installed program as '{Name}', or has changed meanwhile. Change it with 'crux apply'" }
-            : new ListedService(List, _written, chosen, new ServiceSources(Sources.List, artifact, ReadsManifest ? manifest : null));
+            : new ListedService(List, _written, _templates, chosen, new ServiceSources(Sources.List, artifact, ReadsManifest ? manifest : null));
     }
 
     /// <summary>This program with the count and the nodes of another version. An exclusive one keeps its own.</summary>
     public ListedService PlacedAs(ListedService other) => Statement.Program.IsExclusive ? this : this with
     {
-        Statement = other.Statement with { Program = Statement.Program, Lines = [other.Statement.Lines[0], .. Statement.Lines.Skip(1)] },
+        Statement = other.Statement with { Program = Statement.Program, Needs = Statement.Needs, Lines = [other.Statement.Lines[0], .. Statement.Lines.Skip(1)] },
     };
 
     /// <summary>What picket gets for one instance.</summary>
@@ -104,4 +149,6 @@ internal sealed record ListedService
             spec.Check.PeriodMs = DefaultCheckPeriodMs;
         return spec;
     }
+
+    private static string HashOf(IMessage message) => Convert.ToHexStringLower(SHA256.HashData(message.ToByteArray()).AsSpan(0, DigestBytes));
 }

@@ -1,3 +1,4 @@
+using Crux.Khan;
 using Crux.Khan.Model;
 using Crux.Picket;
 
@@ -9,11 +10,20 @@ internal sealed class SpecMapper(ManifestBinder binder)
     /// <summary>The secrets that the block names.</summary>
     public SortedSet<string> Secrets { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Adds the files, one template for each.</summary>
+    public void AddFiles(InstanceSpec spec, ProgramSettings program, IReadOnlyList<FileTemplate> templates)
+    {
+        spec.Files.Clear();
+        spec.Files.AddRange(program.Files.Zip(templates, (file, template) => new FileSpec { Path = file.Path, Content = ToTemplate(template.Text) }));
+        spec.Listed.AddRange(templates.SelectMany(template => template.Services).Distinct());
+    }
+
+    /// <summary>Everything but the content of the files.</summary>
     public InstanceSpec Map(ProgramSettings program, ListArtifact artifact) => new()
     {
         Instance = artifact.Instance,
         Artifact = artifact.Checksum,
-        Command = { new Template { Parts = { new TemplatePart { Literal = program.Executable ?? artifact.Exec } } }, program.Arguments.Select(ToTemplate) },
+        Command = { new Template { Parts = { new TemplatePart { Literal = program.Executable ?? (artifact.Exec == ListFormat.ImageExec ? "" : artifact.Exec) } } }, program.Arguments.Select(ToTemplate) },
         Function = program.Executable is null ? artifact.Function : "",
         SelfRegistering = program.Executable is null && artifact.SelfRegistering,
         Environment = { program.Environment.OrderBy(it => it.Name, StringComparer.Ordinal).Select(it => new Variable { Name = it.Name, Value = ToTemplate(it.Value) }) },
@@ -24,13 +34,20 @@ internal sealed class SpecMapper(ManifestBinder binder)
         Restart = Enum.Parse<RestartPolicy>(program.Restart.ToString()),
         StopWithinMs = (int)program.StopWithin.TotalMilliseconds,
         Exclusive = program.IsExclusive,
+        Image = artifact.Exec == ListFormat.ImageExec,
+        Volumes = { program.Volumes.Select(volume => new VolumeSpec { Name = volume.Name, Path = volume.Path }) },
+        Files = { program.Files.Select(file => new FileSpec { Path = file.Path }) },
+        Uses = { program.Uses.Select(use => new UseSpec { Service = use.Service, Address = use.Address.ToString() }) },
+        Job = program.IsJob,
+        Retries = program.Retries,
+        StopSignal = program.StopSignal,
     };
 
     /// <summary>A copy of <paramref name="spec"/> with the plaintext of its secrets.</summary>
     public static InstanceSpec Reveal(InstanceSpec spec, IReadOnlyDictionary<string, string> secrets)
     {
         spec = spec.Clone();
-        foreach (var part in spec.Environment.SelectMany(variable => variable.Value.Parts))
+        foreach (var part in spec.Environment.SelectMany(variable => variable.Value.Parts).Concat(spec.Files.SelectMany(file => file.Content.Parts)))
         {
             if (SecretOf(part) is { } name)
                 part.Literal = secrets[name];

@@ -3,6 +3,7 @@ using Crux.Node.Systems;
 using Crux.Placement.Lists;
 using Crux.Placement.Muster;
 using Crux.Placement.Rollouts;
+using Crux.Placement.Volumes;
 using Crux.Store;
 using Crux.Store.Manifests;
 using Google.Protobuf;
@@ -15,8 +16,8 @@ internal sealed class IntentWriter(NodeContext node)
     /// <summary>How often a change is tried again when another operator changed a list at the same time.</summary>
     private const int MaxAttempts = 8;
 
-    /// <summary>Restart marks of removed services that one change deletes; the next change deletes the rest.</summary>
-    private const int MaxCleanups = 32;
+    /// <summary>Layers that one change releases, and restart marks that it deletes. Further layers stay until 'crux files rm', and further marks until the next change.</summary>
+    private const int MaxCleanups = 100;
 
     private readonly IGroupInfo _store = node.Get<IGroupInfo>();
 
@@ -58,6 +59,8 @@ internal sealed class IntentWriter(NodeContext node)
         {
             var intent = await ReadAsync(cancellationToken);
             var name = Find(intent, request.Service).Name;
+            if (Find(intent, name).IsJob)
+                throw PlacementFault.Refused($"{name} is a job, which has no rollout. To change what it runs, use 'crux update {name} --to INSTANCE'.");
             var stored = intent.Rollouts.GetValueOrDefault(name);
             var record = stored?.Record?.Clone() ?? throw PlacementFault.Refused($"Proctor has not started {name} yet. See 'crux ps'.");
             if (record.Control(request) is { } problem)
@@ -91,6 +94,15 @@ internal sealed class IntentWriter(NodeContext node)
         ];
     }
 
+    public async Task<IntentReply> RunJobAsync(string name, CancellationToken cancellationToken) =>
+        Find(await ReadAsync(cancellationToken), name) is { IsJob: true } job
+            ? await WriteAsync(IntentKeys.JobRequests + job.Name, [], cancellationToken)
+            : throw PlacementFault.Refused($"'{name}' is a service, not a job. 'crux jobs' lists the jobs.");
+
+    // If the node still has the volume, proctor binds it again.
+    public async Task<IntentReply> ReleaseVolumeAsync(string id, CancellationToken cancellationToken) =>
+        new() { Changed = true, Revision = (await _store.CommitAsync(new([], [new(IntentKeys.Volumes + id, null), new(IntentKeys.RolloutsLock, [])]), cancellationToken)).Revision };
+
     public Task<IntentReply> DeleteAsync(string name, CancellationToken cancellationToken) => ChangeListAsync(name, null, cancellationToken);
 
     public async Task<IntentReply> RestartAsync(string name, CancellationToken cancellationToken)
@@ -104,9 +116,13 @@ internal sealed class IntentWriter(NodeContext node)
         if (request.NodeId.Length != NodeId.SizeBytes)
             throw PlacementFault.Refused("The request names no node.");
         var id = NodeId.Read(request.NodeId.Span);
-        return (await ReadAsync(cancellationToken)).Drains.ContainsKey(id) == request.Undo
+        var intent = await ReadAsync(cancellationToken);
+        var reply = intent.Drains.ContainsKey(id) == request.Undo
             ? await WriteAsync(IntentKeys.Drains + id, request.Undo ? null : Encoding.UTF8.GetBytes(node.View.Current.Find(id)?.Name ?? request.NodeName), cancellationToken)
             : new IntentReply();
+        if (!request.Undo && intent.Volumes.Where(it => VolumeBook.NodeOf(it.Value) == id).Select(it => it.Key).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } volumes)
+            reply.Warnings.Add($"These volumes stay on the node, so their instances can't move: {string.Join(", ", volumes)}. See 'crux volume ls'.");
+        return reply;
     }
 
     public Task<IntentReply> RebalanceAsync(CancellationToken cancellationToken) => WriteAsync(IntentKeys.Rebalance, [], cancellationToken);
@@ -145,6 +161,7 @@ internal sealed class IntentWriter(NodeContext node)
 
             var unchanged = new InfoCondition(IntentKeys.ListsLock, listing.Entries.FirstOrDefault(entry => entry.Key == IntentKeys.ListsLock)?.Revision ?? 0);
             var removed = before.Restarts.Keys.Except(after.Services.Select(service => service.Name)).Select(service => new InfoWrite(IntentKeys.Restarts + service, null));
+            removed = (old?.ReleaseImages(after.Services, node.Clock.Time.GetUtcNow()) ?? []).Concat(removed);
             var outcome = await _store.CommitAsync(new([unchanged], [new(IntentKeys.Lists + name, list?.Document?.Raw.ToArray()), new(IntentKeys.ListsLock, []), .. removed.Take(MaxCleanups)]), cancellationToken);
             if (outcome.Succeeded)
                 return new IntentReply { Changed = true, Revision = outcome.Revision, Warnings = { after.FindDanglingNames() } };

@@ -23,6 +23,10 @@ internal sealed class PlacementsService(NodeContext node) : Placements.Placement
 
     public override Task<IntentReply> Restart(NameRequest request, ServerCallContext context) => _intent.RestartAsync(request.Name, context.CancellationToken);
 
+    public override Task<IntentReply> RunJob(NameRequest request, ServerCallContext context) => _intent.RunJobAsync(request.Name, context.CancellationToken);
+
+    public override Task<IntentReply> ReleaseVolume(NameRequest request, ServerCallContext context) => _intent.ReleaseVolumeAsync(request.Name, context.CancellationToken);
+
     public override Task<IntentReply> Drain(DrainRequest request, ServerCallContext context) => _intent.DrainAsync(request, context.CancellationToken);
 
     public override Task<IntentReply> Rebalance(RebalanceRequest request, ServerCallContext context) => _intent.RebalanceAsync(context.CancellationToken);
@@ -42,6 +46,7 @@ internal sealed class PlacementsService(NodeContext node) : Placements.Placement
                 Instances = { list.Services.Select(service => (catalog.Services[service.Name].Effective ?? service).Instance) },
                 Source = request.Name.Length > 0 ? list.Body.Source : "",
                 Hash = list.Document?.Hash ?? "",
+                Document = Document.BytesOf(request.Name.Length > 0 ? list.Document : null),
                 Problem = _intent.FindProblem(list) ?? "",
             };
             await responseStream.WriteAsync(state, context.CancellationToken);

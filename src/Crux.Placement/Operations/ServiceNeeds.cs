@@ -17,11 +17,12 @@ internal static class ServiceNeeds
         // A list names its archives itself, so it still runs if a muster record was removed while it was being applied.
         node.Get<IPastiche>().Retention.KeepInFlock(async token =>
             from service in await ListVersionsAsync(node, token)
-            where Checksum.TryParse(service.Artifact.Checksum, out _, out _)
-            select new FileReference(Checksum.Parse(service.Artifact.Checksum), $"{service.Instance} of the list '{service.List}'"));
+            from sum in service.Checksums
+            where Checksum.TryParse(sum, out _, out _)
+            select new FileReference(Checksum.Parse(sum), $"{service.Instance} of the list '{service.List}'"));
     }
 
     private static async Task<IEnumerable<ListedService>> ListVersionsAsync(NodeContext node, CancellationToken cancellationToken) =>
         new Catalog(await new IntentWriter(node).ReadAsync(cancellationToken), Signatures.Of(node)).Services.Values
-            .SelectMany(service => service.HasRequest ? service.Runnable.Append(service.Requested) : service.Runnable);
+            .SelectMany(service => service.HasRequest || service.Requested.OwnFiles.Any() ? service.Runnable.Append(service.Requested) : service.Runnable);
 }

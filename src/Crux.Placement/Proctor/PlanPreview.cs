@@ -14,6 +14,7 @@ internal sealed class PlanPreview
     private readonly Intent _intent;
     private readonly List<ListedService> _before, _after;
     private readonly PlanInput _input;
+    private readonly HashSet<string> _idle;
     private readonly ILookup<string, PlacedInstance> _instances;
 
     /// <exception cref="Grpc.Core.RpcException">The list could not be applied.</exception>
@@ -29,6 +30,8 @@ internal sealed class PlanPreview
             _intent = _intent.With(list);
         }
         _input = machine.InputFor(_after, now);
+        // The list's scheduled jobs start nothing now, but must have a node when their time comes.
+        _idle = [.. _after.Where(service => service.List == request.List?.Name && service.Statement.Schedule is not null && machine.IsIdle(service, now)).Select(service => service.Name)];
         _instances = machine.Instances().ToLookup(instance => instance.Assignment.Service);
     }
 
@@ -46,6 +49,8 @@ internal sealed class PlanPreview
         {
             var (service, plan) = (after.GetValueOrDefault(name), plans.GetValueOrDefault(name));
             var steps = Steps(service, plan?.Slots ?? [], _instances[name], names).OrderBy(step => step.Index).ToList();
+            if (_idle.Contains(name))
+                plan = Planner.Plan(_input with { Services = [.. _input.Services.Select(it => it.Name == name ? service!.Statement : it)] }).First(it => it.Service.Name == name);
             var change = new ServiceChange
             {
                 Name = name,
@@ -57,7 +62,7 @@ internal sealed class PlanPreview
                 Totals = { steps.CountBy(step => step.Action).ToDictionary() },
                 Steps = { steps.Take(MaxSteps) },
             };
-            if (service is not null && before.TryGetValue(name, out var old) && old.Digest != service.Digest && Fit.FindProblem(service, plan!, _input.Nodes, _instances[name]) is { } misfit)
+            if (service is { IsJob: false } && before.TryGetValue(name, out var old) && old.Digest != service.Digest && Fit.FindProblem(service, plan!, _input.Nodes, _instances[name]) is { } misfit)
                 reply.Warnings.Add($"The change of {name} would be refused: {misfit}.");
             var isAsked = _request.List is null || service?.List == _request.List.Name;
             if (steps.Count > 0 || !change.Before.Equals(change.After) || (change.Unplaced > 0 && isAsked))
@@ -72,7 +77,7 @@ internal sealed class PlanPreview
         foreach (var slot in slots)
         {
             var there = byIndex[slot.Index].Where(instance => instance.Node == slot.Node).ToList();
-            if (there.Exists(instance => instance.Assignment.Digest == service!.Digest))
+            if (there.Exists(instance => instance.Assignment.Digest == service!.Digest || (service.IsJob && instance.Assignment.Run > 0)))
                 continue;
             var old = there.FirstOrDefault() ?? byIndex[slot.Index].FirstOrDefault();
             yield return new PlanStep { Action = old is null ? "start" : there.Count > 0 ? "replace" : "move", Index = slot.Index, From = old is null ? "" : names[old.Node], To = names[slot.Node] };

@@ -135,7 +135,7 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
         var restarting = node.Get<Overlay.OverlaySystem>().Restarting;
         foreach (var (dean, share) in machine.Step(node.Clock.Now(), alive + (restarting is { } updated && !IsAlive(updated) ? 1 : 0), id => id == restarting || IsAlive(id)))
             _deans[dean].Send(share);
-        if (machine.Rollouts.Transaction is not null)
+        if (machine.Transaction is not null)
             _stepped.Set();
         if (machine.IsBalanced && machine.Planned.Rebalance != 0)
         {
@@ -196,7 +196,7 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
         {
             InfoTransaction? transaction;
             lock (_gate)
-                transaction = IsFenced && machine.Planned.Revision >= stored ? machine.Rollouts.Transaction : null;
+                transaction = IsFenced && machine.Planned.Revision >= stored ? machine.Transaction : null;
             try
             {
                 if (transaction is not null && await store.CommitAsync(transaction, cancellationToken) is { Succeeded: true } outcome)

@@ -1,8 +1,12 @@
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
 using Crux.Machines.Registry;
+using Crux.Placement.Jobs;
 using Crux.Placement.Lists;
 using Crux.Placement.Rollouts;
+using Crux.Placement.Volumes;
+using Crux.Store;
+using Google.Protobuf;
 
 namespace Crux.Placement.Proctor;
 
@@ -48,6 +52,11 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
 
     public RolloutBoard Rollouts { get; } = new(unixMsOf);
 
+    /// <summary>What the last step wants stored; null if nothing.</summary>
+    public InfoTransaction? Transaction { get; private set; }
+
+    public IEnumerable<VolumeState> Volumes => new VolumeBook(Intent, _nodes).Describe();
+
     /// <summary>When <see cref="Step"/> has something to do even if nothing changes.</summary>
     public Instant NextStep => _nextStep;
 
@@ -58,7 +67,7 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
     public long TakenRevision { get; private set; }
 
     /// <summary>What the last step found for each service.</summary>
-    public IReadOnlyList<Reconciler> Services { get; private set; } = [];
+    public IReadOnlyList<ServiceStep> Services { get; private set; } = [];
 
     /// <summary>Whether the rebalance of <see cref="Planned"/> has nothing left to do.</summary>
     public bool IsBalanced { get; private set; }
@@ -99,7 +108,8 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
         Reconcile(NoteRefusals(now), now);
         if (IsHolding)
             return [];
-        _nextStep = _nodes.Values.Select(node => node.AwaySince + Grace ?? Instant.Never).Append(_refusals.NextExpiry(now)).Append(Rollouts.Due).Min();
+        _nextStep = _nodes.Values.Select(node => node.AwaySince + Grace ?? Instant.Never).Append(_refusals.NextExpiry(now)).Append(Rollouts.Due)
+            .Concat(Services.OfType<JobStep>().Select(job => now + job.Wait ?? Instant.Never)).Min();
         var (composer, shares) = (new ShareComposer(Catalog, Services), new List<(NodeId, Share)>());
         foreach (var node in _nodes.Values.Where(node => node.AwaySince is null))
         {
@@ -117,14 +127,18 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
         var digests = wanted.ToDictionary(service => service.Name, service => service.Digest);
         var isOutdated = Instances().ToLookup(instance => instance.Assignment.Digest != digests.GetValueOrDefault(instance.Assignment.Service));
         return new PlanInput(
-            [.. wanted.Select(service => service.Statement)],
+            [.. wanted.Select(service => IsIdle(service, now) ? service.Statement with { On = null, Min = 0, Max = 0 } : service.Statement)],
             [.. _nodes.Values.Select(node => node.ForPlanner(Intent.Drains.ContainsKey(node.Id)))],
             [.. isOutdated[false].Concat(isOutdated[true]).Select(instance => instance.Slot)])
         {
             Outdated = isOutdated[true].DistinctBy(instance => instance.Slot).ExceptBy(isOutdated[false].Select(it => it.Slot), it => it.Slot).ToDictionary(it => it.Slot, it => it.Reserved),
             Refusals = _refusals.Active(now),
+            Bound = new VolumeBook(Intent, _nodes).Bound,
         };
     }
+
+    /// <summary>Whether it is a job between two runs, which reserves nothing.</summary>
+    public bool IsIdle(ListedService service, Instant now) => service.IsJob && JobCalendar.CurrentOf(JobCalendar.Advance(service, Intent, unixMsOf(now)).Record) is null;
 
     /// <summary>All assignments, the newest first.</summary>
     public IEnumerable<PlacedInstance> Instances() => _nodes.Values
@@ -171,7 +185,10 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
         var isRolling = Catalog.Services.Values.Any(service => service.Record?.IsGuarded == true);
         var moves = Intent.Rebalance == 0 || isRolling ? 0 : Math.Max(0, MaxRebalanceMoves - replacing);
         var plans = Planner.Plan(InputFor([.. Catalog.Effective], now) with { MaxRebalanceMoves = moves });
-        (Planned, Services) = (Intent, Rollouts.Step(Catalog, FactsOf(plans, instances, refused, now), next => FindMisfit(next, instances[next.Name], now), IsHolding, now));
+        var volumes = new VolumeBook(Intent, _nodes);
+        var isJob = FactsOf(plans, instances, refused, volumes, now).ToLookup(facts => facts.Service.IsJob);
+        var jobs = isJob[true].Select(facts => new JobStep(facts, unixMsOf(now))).ToList();
+        (Planned, Services) = (Intent, [.. Rollouts.Step(Catalog, isJob[false], next => FindMisfit(next, instances[next.Name], now), IsHolding, now), .. jobs]);
         TakenRevision = Catalog.Services.Values.Any(service => service.HasRequest) ? TakenRevision : Intent.Revision;
         IsBalanced = !IsHolding && !isRolling && replacing == 0 && plans.All(plan => plan.Rebalanced == 0);
         if (IsHolding)
@@ -186,11 +203,17 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
             service.Stages.ForEach(it => _nodes[it.Instance.Node].SetTraffic(it.Instance.Assignment, TrafficOf(it.Stage, service.Plan)));
             service.Starts.ForEach(it => _nodes[it.Slot.Node].Assign(NewAssignment(it.Version, it.Slot.Index), TrafficOf(it.Stage, service.Plan)));
         }
+        Transaction = Rollouts.Transaction ?? RolloutWrites.Of(Intent,
+        [
+            .. volumes.Writes(),
+            .. jobs.Where(job => job.Change is not null).Select(job => (IntentKeys.Jobs + job.Service.Name, job.Change.ToByteArray())),
+            .. JobCalendar.FindUnused(Intent).Select(key => (key, default(byte[]))),
+        ]);
 
         static Traffic TrafficOf(TrafficStage stage, ServicePlan plan) => new() { Stage = (int)stage, Share = stage == TrafficStage.Trial ? 1.0 / (plan.Slots.Count + 1) : 0 };
     }
 
-    private IEnumerable<ServiceFacts> FactsOf(IReadOnlyList<ServicePlan> plans, ILookup<string, PlacedInstance> instances, HashSet<string> refused, Instant now)
+    private IEnumerable<ServiceFacts> FactsOf(IReadOnlyList<ServicePlan> plans, ILookup<string, PlacedInstance> instances, HashSet<string> refused, VolumeBook volumes, Instant now)
     {
         var wanted = plans.ToDictionary(plan => plan.Service.Name, plan => plan.Wanted);
         var live = _nodes.Values.SelectMany(node => node.Live).ToLookup(assignment => assignment.Service);
@@ -202,6 +225,7 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
             select new ServiceFacts(Intent, versions, plan, [.. instances[versions.Name]], _nodes)
             {
                 Live = live[versions.Name],
+                Volumes = volumes,
                 Leaving = leaving[versions.Name].ToLookup(it => it.Status.Index, it => it.Id),
                 Refusals = refusals[versions.Name].ToDictionary(refusal => refusal.Node, refusal => refusal.Reason),
                 IsPreviousRefused = versions.Previous is { } previous && refused.Contains(previous.Digest),
@@ -220,10 +244,16 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
         return Fit.FindProblem(next, Planner.Plan(input).First(plan => plan.Service.Name == next.Name), input.Nodes, instances);
     }
 
-    private static string? FindUnmet(Service service, ILookup<string, PlacedInstance> instances, Dictionary<string, int> wanted)
+    private string? FindUnmet(Service service, ILookup<string, PlacedInstance> instances, Dictionary<string, int> wanted)
     {
         foreach (var prerequisite in service.After)
         {
+            if (Catalog.Services.GetValueOrDefault(prerequisite.Service)?.Requested.IsJob == true)
+            {
+                if (Intent.Jobs.GetValueOrDefault(prerequisite.Service)?.Succeeded == true)
+                    continue;
+                return $"the job {prerequisite.Service} to succeed";
+            }
             var needed = prerequisite.Needed(wanted.GetValueOrDefault(prerequisite.Service));
             var ready = instances[prerequisite.Service].Where(instance => instance.IsReady).DistinctBy(instance => instance.Assignment.Index).Count();
             if (ready < needed)
@@ -245,5 +275,7 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
         FixedPorts = { service.Statement.Program.FixedPorts },
         CpuMillis = service.Statement.Program.CpuMillis,
         MemoryBytes = service.Statement.Program.MemoryBytes,
+        Volumes = { service.Statement.Program.Volumes.Select(volume => volume.Name) },
+        Run = service.IsJob ? Intent.Jobs[service.Name].Runs[0].StartedUnixMs : 0,
     };
 }

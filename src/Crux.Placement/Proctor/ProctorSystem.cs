@@ -90,8 +90,7 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
         {
             if (await TryRaiseEpochAsync(floor, cancellationToken) is not { } intent)
                 continue;
-            var (began, beganUnixMs) = (node.Clock.Now(), node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds());
-            var driver = new ProctorDriver(new ProctorMachine(intent.Epoch, intent, Signatures.Of(node), began, now => beganUnixMs + (long)(now - began).TotalMilliseconds), node, _store, _reporter);
+            var driver = new ProctorDriver(new ProctorMachine(intent.Epoch, intent, Signatures.Of(node), node.Clock.Now(), _ => node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds()), node, _store, _reporter);
             _reporter.TermBegan(intent.Epoch);
             _term.Publish(new Term(driver, Standing.Done));
             try

@@ -11,7 +11,7 @@ namespace Crux.Placement.Proctor;
 /// unless the two can't run together. Outside a rollout, at most a quarter of the instances are being replaced at a time.
 /// </summary>
 /// <param name="wave">The limits that a rollout sets; null outside one.</param>
-internal sealed class Reconciler(ServiceFacts facts, Wave? wave)
+internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
 {
     // The lease separates only instances that are both exclusive.
     private readonly bool _changesExclusive = facts.Live.Any(assignment => assignment.Exclusive != facts.Plan.Service.Program.IsExclusive);
@@ -19,24 +19,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave)
     // An instance that was refused and has no other node is as unavailable as one that is starting.
     private int _unavailable = wave is null ? Math.Min(facts.Plan.Unplaced, facts.Refusals.Count) : 0;
 
-    public ListedService Service => facts.Service;
-
-    public ServicePlan Plan => facts.Plan;
-
-    public List<(Slot Slot, ListedService Version, TrafficStage Stage)> Starts { get; } = [];
-
-    public List<PlacedInstance> Stops { get; } = [];
-
-    public List<(PlacedInstance Instance, TrafficStage Stage)> Stages { get; } = [];
-
-    /// <summary>The ids of the instances that stay only until they are replaced.</summary>
-    public HashSet<string> Outdated { get; } = [];
-
-    /// <summary>Instances that match the plan and are ready.</summary>
-    public int Ready { get; private set; }
-
-    /// <summary>Why a planned instance is not started yet; empty if all are.</summary>
-    public string WaitsFor { get; private set; } = "";
+    protected override ServiceFacts Facts => facts;
 
     public void Run()
     {
@@ -66,7 +49,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave)
     private void Promote(Slot slot, PlacedInstance current)
     {
         if (current.IsReady)
-            Ready++;
+            Ready += current.Report!.Status.FilesDigest == Service.FilesDigest ? 1 : 0;
         // An instance of the old version with troubles of its own must not hold a revert up.
         else if (wave is null || current.Stage != TrafficStage.Active)
             _unavailable++;
@@ -80,7 +63,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave)
     {
         var old = facts.At(slot.Index).ToList();
         var inTheWay = old.FindAll(instance => Conflicts(instance, slot));
-        var obstacle = facts.Unmet ?? (facts.Refusals.TryGetValue(slot.Node, out var reason) ? $"a node that refused it: {reason}" : null);
+        var obstacle = facts.FindObstacle(slot);
         if (wave is not null && inTheWay.Exists(instance => instance.IsServing) && !facts.Holds(slot.Node))
             obstacle ??= $"{facts.Nodes[slot.Node].Inventory.Name} to fetch its files. {facts.FetchResult(slot.Node)}".TrimEnd();
         if (!_changesExclusive && old.Exists(instance => instance.IsServing) && _unavailable >= (wave?.Size ?? UpdatePolicy.Quarter.SizeOf(Plan.Wanted)))
@@ -105,7 +88,8 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave)
         var old = facts.At(slot.Index).Where(instance => !facts.IsNew(instance) && !IsSpare(instance)).ToList();
         var kept = old.Where(instance => !facts.IsDraining(instance.Node)).MaxBy(instance => (instance.IsReady, instance.Node == slot.Node));
         Retire(facts.At(slot.Index), instance => instance == kept || (kept is not { IsReady: true } && old.Contains(instance)));
-        if (kept is null && fallback is { Statement.Program.IsExclusive: false } && !Plan.Service.Program.IsExclusive && facts.At(slot.Index).Where(facts.IsNew).All(CanStop))
+        if (kept is null && fallback is { Statement.Program.IsExclusive: false } && !Plan.Service.Program.IsExclusive && facts.At(slot.Index).Where(facts.IsNew).All(CanStop)
+            && facts.Volumes.Claim(slot, fallback) is null)
             Starts.Add((slot, fallback, TrafficStage.Active));
     }
 
@@ -115,7 +99,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave)
 
     private bool CanOverlap(PlacedInstance old, Slot replacement) => (wave is null ? old.IsServing : !IsSpare(old)) && !Conflicts(old, replacement);
 
-    private bool Conflicts(PlacedInstance old, Slot replacement) => old.Assignment.Exclusive || Plan.Service.Program.IsExclusive
+    private bool Conflicts(PlacedInstance old, Slot replacement) => old.Assignment.Exclusive || Plan.Service.Program.IsExclusive || (old.Assignment.Volumes.Count > 0 && Plan.Service.Program.Volumes.Count > 0)
         || (old.Node == replacement.Node && Plan.Service.Program.FixedPorts.Any(old.Assignment.FixedPorts.Contains));
 
     // In a rollout, callers are moved away first.

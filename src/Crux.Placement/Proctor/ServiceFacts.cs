@@ -2,6 +2,7 @@ using Crux.Khan.Model;
 using Crux.Khan.Planning;
 using Crux.Placement.Lists;
 using Crux.Placement.Rollouts;
+using Crux.Placement.Volumes;
 
 namespace Crux.Placement.Proctor;
 
@@ -19,6 +20,8 @@ internal sealed record ServiceFacts(Intent Intent, ServiceVersions Versions, Ser
 
     /// <summary>The nodes that are not to be asked again yet, with their reasons.</summary>
     public required Dictionary<NodeId, string> Refusals { get; init; }
+
+    public required VolumeBook Volumes { get; init; }
 
     /// <summary>Whether a node has just refused the version before the effective one.</summary>
     public bool IsPreviousRefused { get; init; }
@@ -39,13 +42,17 @@ internal sealed record ServiceFacts(Intent Intent, ServiceVersions Versions, Ser
 
     /// <summary>The instance that is all that a slot asks for; null if there is none.</summary>
     public PlacedInstance? Newcomer(Slot slot) =>
-        At(slot.Index).FirstOrDefault(instance => instance.Node == slot.Node && IsNew(instance) && instance.Assignment.Restart >= Intent.Restarts.GetValueOrDefault(Service.Name));
+        At(slot.Index).FirstOrDefault(instance => instance.Node == slot.Node && IsNew(instance) && instance.Assignment.Restart >= Intent.Restarts.GetValueOrDefault(Service.Name)
+            && instance.Report is not { Status.Stale: true });
+
+    /// <summary>What a new instance must wait for; null if nothing. It claims the instance's volumes.</summary>
+    public string? FindObstacle(Slot slot) => Unmet ?? (Refusals.TryGetValue(slot.Node, out var reason) ? $"a node that refused it: {reason}" : Volumes.Claim(slot, Service));
 
     /// <summary>Whether a node has said that it has the program's files.</summary>
-    public bool Holds(NodeId node) => Nodes[node].AwaySince is null && (Service.Artifact.Checksum.Length == 0 || FetchResult(node) == "");
+    public bool Holds(NodeId node) => Nodes[node].AwaySince is null && FetchResult(node) == "";
 
     /// <summary>See <see cref="DeanReport.Fetched"/>; null while the node is fetching.</summary>
-    public string? FetchResult(NodeId node) => Nodes[node].Report.Fetched.GetValueOrDefault(Service.Artifact.Checksum);
+    public string? FetchResult(NodeId node) => Service.Checksums.Select(sum => Nodes[node].Report.Fetched.GetValueOrDefault(sum)).FirstOrDefault(result => result != "", "");
 
     public RolloutFailure Blame(PlacedInstance instance, string problem) =>
         new($"{Service.Name}.{instance.Assignment.Index} on {Nodes[instance.Node].Inventory.Name} {problem.TrimEnd('.')}", instance.Assignment.Id, Nodes[instance.Node].Inventory.Name);

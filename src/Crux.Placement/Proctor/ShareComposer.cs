@@ -10,11 +10,11 @@ internal sealed class ShareComposer
     private readonly List<string> _watched;
     private readonly ILookup<NodeId, string> _fetched;
 
-    public ShareComposer(Catalog catalog, IEnumerable<Reconciler> services)
+    public ShareComposer(Catalog catalog, IEnumerable<ServiceStep> services)
     {
         var rolling = services.Where(service => catalog.Services[service.Service.Name].Record?.MovesCallers == true).ToList();
         (_catalog, _watched) = (catalog, [.. rolling.Select(service => service.Service.Name)]);
-        _fetched = rolling.SelectMany(service => service.Plan.Slots.Select(slot => (slot.Node, service.Service.Artifact.Checksum))).ToLookup(it => it.Node, it => it.Checksum);
+        _fetched = rolling.SelectMany(service => service.Plan.Slots.SelectMany(slot => service.Service.Checksums.Select(sum => (slot.Node, Checksum: sum)))).ToLookup(it => it.Node, it => it.Checksum);
     }
 
     /// <summary>The node's share without epoch and generation; null if the node has it.</summary>
@@ -25,12 +25,13 @@ internal sealed class ShareComposer
             Traffic = { node.Traffic },
             Watch = { _watched },
             Fetch = { Checksums(_fetched[node.Id]) },
-            Keep = { Checksums(node.Assigned.Values.SelectMany(VersionsOf).Select(service => service.Artifact.Checksum)) },
+            Keep = { Checksums(node.Assigned.Values.SelectMany(VersionsOf).SelectMany(service => service.Checksums)) },
+            FilesDigests = { node.Assigned.Values.SelectMany(VersionsOf).Where(service => service.FilesDigest.Length > 0).DistinctBy(service => service.Digest).ToDictionary(service => service.Digest, service => service.FilesDigest) },
         };
         if (!node.IsShareDue && duties.Equals(node.SentDuties))
             return null;
         (node.IsShareDue, node.SentDuties) = (false, duties);
-        var unaccepted = node.Assigned.Where(it => node.Reported.GetValueOrDefault(it.Key)?.Assignment is null)
+        var unaccepted = node.Assigned.Where(it => node.Reported.GetValueOrDefault(it.Key) is not { Assignment: not null } || duties.FilesDigests.ContainsKey(it.Value.Digest))
             .SelectMany(it => VersionsOf(it.Value).Where(service => service.Digest == it.Value.Digest)).DistinctBy(service => service.Digest).ToList();
         return new Share
         {

@@ -1,5 +1,6 @@
 using Crux.Khan.Planning;
 using Crux.Picket;
+using Crux.Placement.Jobs;
 using Google.Protobuf;
 
 namespace Crux.Placement.Proctor;
@@ -17,6 +18,7 @@ internal static class StateView
             Revision = machine.TakenRevision,
             Holding = machine.IsHolding ? "Proctor has just started on a new leader, and waits a few seconds for the nodes to report what they run." : "",
             Nodes = (uint)machine.Nodes.Count,
+            Volumes = { request.IncludeVolumes ? machine.Volumes : [] },
             Rebalancing = machine.Planned.Rebalance != 0,
             Drains = { machine.Planned.Drains.Select(it => new DrainState { NodeId = ByteString.CopyFrom(it.Key.ToArray()), Node = it.Value, Connected = connected.Contains(it.Key) }) },
             Services =
@@ -33,7 +35,7 @@ internal static class StateView
 
     public static IEnumerable<RuleEffect> RulesOf(ServicePlan plan) => plan.Rules.Select(rule => new RuleEffect { Rule = rule.Rule, Removed = rule.Removed });
 
-    private static ServiceState Describe(ProctorMachine machine, Reconciler service, string refusal, bool withHistory) => new()
+    private static ServiceState Describe(ProctorMachine machine, ServiceStep service, string refusal, bool withHistory) => new()
     {
         Name = service.Service.Name,
         List = service.Service.List,
@@ -45,13 +47,14 @@ internal static class StateView
         Rules = { RulesOf(service.Plan) },
         WaitsFor = service.WaitsFor,
         Refusal = refusal,
+        Job = (service as JobStep)?.State,
         RefusedChange = RecordOf(machine, service)?.Refusal ?? "",
         Rollout = machine.Rollouts.StateOf(service.Service.Name) is { } rollout ? new RolloutState(rollout) { History = { withHistory ? RecordOf(machine, service)!.History : [] } } : null,
     };
 
-    private static RolloutRecord? RecordOf(ProctorMachine machine, Reconciler service) => machine.Planned.Rollouts.GetValueOrDefault(service.Service.Name)?.Record;
+    private static RolloutRecord? RecordOf(ProctorMachine machine, ServiceStep service) => machine.Planned.Rollouts.GetValueOrDefault(service.Service.Name)?.Record;
 
-    private static IEnumerable<InstanceState> InstancesOn(NodeRecord node, Dictionary<string, Reconciler> services)
+    private static IEnumerable<InstanceState> InstancesOn(NodeRecord node, Dictionary<string, ServiceStep> services)
     {
         var unreported = node.Assigned.Where(it => !node.Reported.ContainsKey(it.Key)).Select(it => new InstanceReport
         {

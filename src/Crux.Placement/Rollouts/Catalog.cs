@@ -16,7 +16,8 @@ internal sealed class Catalog
             var requested = listed.With(ChooseArtifact(listed, published[listed.Name], signatures), intent.Manifests.GetValueOrDefault(listed.Name));
             foreach (var document in requested.Sources.All)
                 _requested[document.Hash] = document;
-            var stored = intent.Rollouts.GetValueOrDefault(listed.Name);
+            // A job has no rollout: each run uses what is requested.
+            var stored = listed.IsJob ? null : intent.Rollouts.GetValueOrDefault(listed.Name);
             var effective = stored is null ? requested : Resolve(listed.Name, stored.Record?.Effective);
             Services[listed.Name] = new ServiceVersions(requested, stored?.Record, Usable(effective), Usable(Resolve(listed.Name, stored?.Record?.Previous)));
         }

@@ -40,7 +40,7 @@ internal sealed class RolloutBoard(Func<Instant, long> unixMsOf)
                 changes.Add((name, next));
         }
         changes.AddRange(catalog.Services.Values.Where(it => it is { Effective: null, HasRequest: true }).Select(it => (it.Name, intake.Take(it, []))));
-        Transaction = isHolding ? null : RolloutWrites.Of(catalog, changes);
+        Transaction = isHolding ? null : RolloutWrites.Of(catalog, changes, unixMsOf(now));
         return steps;
 
         RolloutTracker Track(string name, RolloutSummary rollout)

@@ -11,7 +11,7 @@ internal static class RolloutWrites
     private const int MaxWrites = 100, MaxBytes = 256 << 10;
 
     /// <summary>The changed records with the documents that they need; if there are none, the removal of what nothing needs. Null if there is nothing to do.</summary>
-    public static InfoTransaction? Of(Catalog catalog, IEnumerable<(string Name, RolloutRecord Record)> changes)
+    public static InfoTransaction? Of(Catalog catalog, IEnumerable<(string Name, RolloutRecord Record)> changes, long nowUnixMs)
     {
         var intent = catalog.Intent;
         List<InfoCondition> conditions = [new(IntentKeys.RolloutsLock, intent.RolloutsLock)];
@@ -24,9 +24,21 @@ internal static class RolloutWrites
                 writes[IntentKeys.Documents + document.Hash] = document.Raw.ToArray();
         }
         if (writes.Count == 0)
-            writes = FindUnused(catalog).Take(MaxWrites).ToDictionary(key => key, byte[]? (_) => null);
+            writes = FindUnused(catalog).SelectMany(key => Remove(intent, key, nowUnixMs)).DistinctBy(write => write.Key).Take(MaxWrites).ToDictionary(write => write.Key, write => write.Value);
         return writes.Count == 0 ? null : new(conditions, [.. writes.Select(it => new InfoWrite(it.Key, it.Value)), new(IntentKeys.RolloutsLock, [])]);
     }
+
+    /// <summary>Other records that only proctor writes. Null if there are none.</summary>
+    public static InfoTransaction? Of(Intent intent, IReadOnlyList<(string Key, byte[]? Value)> records)
+    {
+        var bytes = 0;
+        var writes = records.TakeWhile((record, index) => ((bytes += record.Value?.Length ?? 0) < MaxBytes && index < MaxWrites) || index == 0).Select(record => new InfoWrite(record.Key, record.Value));
+        return records.Count == 0 ? null : new([new(IntentKeys.RolloutsLock, intent.RolloutsLock)], [.. writes, new(IntentKeys.RolloutsLock, [])]);
+    }
+
+    // A list that was the way back kept its images until now.
+    private static IEnumerable<InfoWrite> Remove(Intent intent, string key, long nowUnixMs) =>
+        [new(key, null), .. intent.Documents.GetValueOrDefault(key[(key.LastIndexOf('/') + 1)..])?.List.ReleaseImages(intent.Services, DateTimeOffset.FromUnixTimeMilliseconds(nowUnixMs)) ?? []];
 
     private static IEnumerable<string> FindUnused(Catalog catalog)
     {
@@ -37,7 +49,7 @@ internal static class RolloutWrites
         var documents = intent.Rollouts.Values.Any(it => it.Record is null) ? [] : intent.Documents.Keys.Except(intent.Rollouts.Values.SelectMany(it => it.Record!.Documents));
         return
         [
-            .. intent.Rollouts.Keys.Except(catalog.Services.Keys).Select(name => IntentKeys.Rollouts + name),
+            .. intent.Rollouts.Keys.Where(name => catalog.Services.GetValueOrDefault(name)?.Requested.IsJob ?? true).Select(name => IntentKeys.Rollouts + name),
             .. intent.Updates.Keys.Except(catalog.Services.Keys).Select(name => IntentKeys.Updates + name),
             .. documents.Select(hash => IntentKeys.Documents + hash),
         ];

@@ -15,5 +15,5 @@ internal sealed record ServiceVersions(ListedService Requested, RolloutRecord? R
     public IEnumerable<ListedService> Runnable => new[] { Effective, Previous }.OfType<ListedService>();
 
     /// <summary>Whether proctor has yet to take the request into the record.</summary>
-    public bool HasRequest => Record is null ? Effective is not null : !Record.Requested.Equals(Requested.Sources.ToRelease());
+    public bool HasRequest => Record is null ? Effective is { IsJob: false } : !Record.Requested.Equals(Requested.Sources.ToRelease());
 }

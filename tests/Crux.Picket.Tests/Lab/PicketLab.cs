@@ -5,22 +5,27 @@ using Crux.Machines.Registry;
 using Crux.Node.Systems;
 using Crux.Node.Tests.Systems;
 using Crux.Pastiche;
+using Crux.Picket.Dns;
 using Crux.Picket.Launching;
 using Crux.Picket.Linux;
+using Crux.Picket.Proxy;
 using Crux.System.Tests.Lab;
 
 namespace Crux.Picket.Tests.Lab;
 
-/// <summary>Real nodes that run only picket, each with a real launcher. Methods without a node number use node 1.</summary>
+/// <summary>Real nodes that run only picket, its proxy and DNS, each with a real launcher. Methods without a node number use node 1.</summary>
 internal sealed class PicketLab : IAsyncDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     private readonly Dictionary<string, (NodeContext Context, PicketSystem Picket)> _nodes = [];
 
-    public PicketLab(string? launcher = null) => Flock = new SystemsFlock(new SystemEntry("picket", context => (_nodes[context.Options.Name] = (context, new PicketSystem(context))).Item2))
+    public PicketLab(string? launcher = null, string? dns = null) => Flock = new SystemsFlock(
+        new SystemEntry("picket", context => (_nodes[context.Options.Name] = (context, new PicketSystem(context))).Item2),
+        new SystemEntry("proxy", context => new ProxySystem(context)),
+        new SystemEntry("dns", context => new DnsSystem(context)))
     {
-        Configure = (_, options) => options.Launcher = launcher,
+        Configure = (_, options) => (options.Launcher, options.Dns) = (launcher, options.Name == "n1" ? dns : null),
     };
 
     /// <summary>Whether instances get their own uids here. They don't in a user namespace with one uid.</summary>
@@ -59,7 +64,7 @@ internal sealed class PicketLab : IAsyncDisposable
     {
         if (archive is not null)
             spec.Artifact = ChecksumOf(archive);
-        await Picket.StartAsync(spec, archive, Cancel);
+        await Picket.StartAsync(spec, archive is null ? [] : [archive], Cancel);
         return await WhenAsync(spec.Id, status => status.Phase == until);
     }
 
@@ -86,6 +91,30 @@ internal sealed class PicketLab : IAsyncDisposable
         await foreach (var chunk in Picket.ReadLogAsync(id, lines, follow, Cancel))
             log.Write(chunk.Data.Span);
         return Encoding.UTF8.GetString(log.ToArray());
+    }
+
+    /// <summary>Runs a shell script inside an instance. Returns its output, then <c>!</c> and its exit code unless that is 0.</summary>
+    public async Task<string> ShellAsync(string id, string script, params ReadOnlyMemory<byte>[] input)
+    {
+        var parts = await Picket.ExecAsync(id, ["sh", "-c", script], input.ToAsyncEnumerable(), Cancel).ToListAsync(Cancel);
+        return string.Concat(parts.Select(part => part.Output.ToStringUtf8() + part.Error.ToStringUtf8())).ReplaceLineEndings(" ").Trim() + (parts[^1].ExitCode == 0 ? "" : $"!{parts[^1].ExitCode}");
+    }
+
+    public async Task<InstanceStatus> StopAsync(string id)
+    {
+        await Picket.StopAsync(id, Cancel);
+        return await WhenAsync(id, InstancePhase.Stopped);
+    }
+
+    public async Task RefusesAsync(string reason, InstanceSpec spec, params IReadOnlyList<string> paths) =>
+        Assert.Contains(reason, (await Assert.ThrowsAsync<InstanceRefusedException>(() => Picket.StartAsync(spec, paths, Cancel))).Message, StringComparison.Ordinal);
+
+    /// <summary>Whether any file of the launcher contains the text.</summary>
+    public async Task<bool> StoresAsync(string text)
+    {
+        using var grep = global::System.Diagnostics.Process.Start("grep", ["-rqsF", text, LauncherFolder]);
+        await grep.WaitForExitAsync(Cancel);
+        return grep.ExitCode == 0;
     }
 
     /// <summary>What the node's heartbeater lists now.</summary>

@@ -1,3 +1,5 @@
+using Crux.System.Tests.Lab;
+
 namespace Crux.Picket.Tests.Lab;
 
 /// <summary>Builds specs. In their texts, <c>{{name}}</c> is a variable.</summary>
@@ -20,6 +22,12 @@ internal static class Specs
     public static InstanceSpec WithPort(this InstanceSpec spec, int number = 0) => spec.With(it => it.Ports.Add(new PortSpec { Name = "http", Number = number }));
 
     public static InstanceSpec WithVariable(this InstanceSpec spec, string name, string value) => spec.With(it => it.Environment.Add(new Variable { Name = name, Value = Text(value) }));
+
+    public static InstanceSpec WithFile(this InstanceSpec spec, string path, string content) => spec.With(it => it.Files.Add(new FileSpec { Path = path, Content = Text(content) }));
+
+    public static InstanceSpec WithVolume(this InstanceSpec spec, string name = "data", string path = "") => spec.With(it => it.Volumes.Add(new VolumeSpec { Name = name, Path = path }));
+
+    public static InstanceSpec In(this InstanceSpec spec, TestImage image) => spec.With(it => (it.Image, it.Artifact) = (true, image.Id));
 
     public static Template Text(string text) => new()
     {

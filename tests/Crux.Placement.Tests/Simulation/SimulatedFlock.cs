@@ -59,6 +59,9 @@ internal sealed class SimulatedFlock
 
     public static byte[] Sign(string text, OperatorKey? key = null) => Sign(ListFormat.Kind, Body(text), key);
 
+    /// <param name="template">The text of the template "t".</param>
+    public void Apply(string text, string template) => Write(IntentKeys.Lists + "shop", Sign(ListFormat.Kind, new ListBody(Body(text)) { Templates = { ["t"] = template } }, key: null));
+
     public void Apply(string text) => Write(IntentKeys.Lists + "shop", Sign(text));
 
     public void Update(int version, string program = "web") => Update(Build(version, program));
@@ -135,7 +138,7 @@ internal sealed class SimulatedFlock
                 else
                     Proctor.Disconnected(id, Now);
             }
-            _sent ??= Proctor.Rollouts.Transaction;
+            _sent ??= Proctor.Transaction;
             if (IsStoreUp && Interlocked.Exchange(ref _sent, null) is { } sent && sent.Conditions.All(it => _revisions.GetValueOrDefault(it.Key) == it.Revision))
                 Commit(sent.Writes);
         }

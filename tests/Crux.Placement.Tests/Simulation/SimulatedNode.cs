@@ -43,6 +43,8 @@ internal sealed class SimulatedNode(int number)
 
     public IEnumerable<(string Instance, Staging Staging)> Registered => Dean.Stages().Where(it => _processes.GetValueOrDefault(it.Staging.Id).Status?.Phase == InstancePhase.Serving);
 
+    public SortedSet<string> Volumes { get; } = new(StringComparer.Ordinal);
+
     public int StartRequests { get; private set; }
 
     public IEnumerable<InstanceStatus> Running => _processes.Values.Select(it => it.Status).Where(status => status.Pid != 0);
@@ -69,6 +71,7 @@ internal sealed class SimulatedNode(int number)
         Inventory = new NodeInventory { Name = Name, Rack = $"r{number % 2}", CpuMillis = 4_000, MemoryBytes = 1L << 30, Attributes = { ["arch"] = "x64" } },
         Instances = { Dean.Report().Select(report => new InstanceReport(report) { Calls = _calls.GetValueOrDefault(report.Status.Id)?.Clone() }) },
         Views = { Dean.Duties.Watch.Select(service => RolloutWitness.ViewOf(service, Offers.Where(it => InstanceStates.ApiOf(it.Instance) == service).Select(it => it.Staging))) },
+        Volumes = { Volumes.Select(id => new VolumeStatus { Id = id }) },
         Fetched = { Dean.Duties.Fetch.Where(_ => !IsFetchStuck).ToDictionary(sum => sum, _ => "") },
     };
 
@@ -88,7 +91,7 @@ internal sealed class SimulatedNode(int number)
                 InstancePhase.Stopping or InstancePhase.Stopped => (InstancePhase.Stopped, 0),
                 _ when spec.Exclusive && lease <= now => (InstancePhase.NoLease, 0),
                 _ when program == "quit" => (InstancePhase.Exited, 0),
-                _ when program == "crash" => (InstancePhase.Backoff, 0),
+                _ when program == "crash" => (spec.Job ? InstancePhase.Failed : InstancePhase.Backoff, 0),
                 _ when status.Pid == 0 => (InstancePhase.Starting, (number * 100_000) + ++_pids),
                 _ when spec.Id == Sick => (InstancePhase.Unhealthy, status.Pid),
                 _ when program == "hang" => (InstancePhase.Starting, status.Pid),
@@ -105,8 +108,11 @@ internal sealed class SimulatedNode(int number)
             var refusal = ProgramOf(spec) == "missing" ? "No such program." : Refusal;
             if (refusal.Length == 0)
                 _processes[spec.Id] = (spec, new InstanceStatus { Id = spec.Id, Instance = spec.Instance, Index = spec.Index, Ports = { spec.Ports.ToDictionary(port => port.Name, port => port.Number) } }, Instant.Zero);
+            Volumes.UnionWith(spec.Volumes.Where(_ => refusal.Length == 0).Select(volume => $"{InstanceStates.ApiOf(spec.Instance)}.{spec.Index}.{volume.Name}"));
             Dean.Started(spec.Id, refusal, now);
         }
+        foreach (var spec in Dean.WithNewFiles)
+            _processes[spec.Id].Status.FilesDigest = spec.FilesDigest;
     }
 
     private static string ProgramOf(InstanceSpec spec) => spec.Command[0].Parts[0].Literal.TrimStart('/');

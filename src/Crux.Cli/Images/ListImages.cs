@@ -1,0 +1,74 @@
+using Crux.Cli.Files;
+using Crux.Cli.Placement;
+using Crux.Khan;
+using Crux.Khan.Model;
+using Crux.Machines.Flock.Authority;
+using Crux.Node.Systems;
+using Crux.Placement;
+using Crux.Placement.Lists;
+
+namespace Crux.Cli.Images;
+
+/// <summary>Resolves the <c>image</c> lines of one list, and puts into pastiche what the applied list does not have yet.</summary>
+/// <param name="keyPath">Null for a preview, which fetches no layer from a registry and sends none.</param>
+internal sealed class ListImages(PlacementClient client, ListFile file, string? keyPath)
+{
+    private readonly Dictionary<(string Image, string? Arch), ListArtifact> _resolved = [];
+    private List<ListArtifact>? _applied;
+
+    public async Task<ListArtifact> ResolveAsync(Service service, CancellationToken cancellationToken)
+    {
+        _applied ??= await ReadAppliedAsync(cancellationToken);
+        var key = KeyOf(service);
+        try
+        {
+            if (!_resolved.ContainsKey(key))
+                _resolved[key] = await FetchAsync(key.Image, key.Arch, cancellationToken);
+        }
+        catch (Exception problem) when (LocalImage.IsFault(problem))
+        {
+            file.Demand(client.Run, [ListSurroundings.ErrorAt(service, $"The image {key.Image} can't be used. {problem.Message}", "Check the 'image' line. For a private registry, run 'skopeo login' first.")]);
+        }
+        return new ListArtifact(_resolved[key]) { Instance = InstanceOf(service) };
+    }
+
+    private static string InstanceOf(Service service) => service.Instance?.ToString() ?? $"{service.Name}_0";
+
+    private static (string Image, string? Arch) KeyOf(Service service) =>
+        (service.Program.Image!, service.Where.OfType<NodeSet.Comparison>().FirstOrDefault(it => it is { Key: "arch", Operator: "==", ManifestKey: null })?.Values[0]);
+
+    private async Task<ListArtifact> FetchAsync(string name, string? arch, CancellationToken cancellationToken)
+    {
+        using var progress = new ProgressLine(client.Run.Terminal);
+        var source = name[0] is '.' or '/' ? Path.Combine(Path.GetDirectoryName(file.Path) ?? "", name) : Skopeo.Scheme + name;
+        if (LocalImage.IsReference(source))
+        {
+            var artifact = ListFormat.ArtifactOf(LocalImage.Describe(await new Skopeo(source, arch, progress).ReadConfigAsync(cancellationToken), arch).Record);
+            // These need no proof: launchers verify each layer against the configuration.
+            artifact.Layers.AddRange(_applied!.Find(it => it.Checksum == artifact.Checksum)?.Layers ?? []);
+            if (keyPath is null || artifact.Layers.Count > 0)
+                return artifact;
+        }
+        using var image = new LocalImage();
+        await image.LoadAsync(source, arch, progress, cancellationToken);
+        if (keyPath is not null)
+            await image.SendAsync(client.Run, client.Node, progress, cancellationToken);
+        return ListFormat.ArtifactOf(image.Record);
+    }
+
+    // A digest that this key has resolved before needs no registry at all.
+    private async Task<List<ListArtifact>> ReadAppliedAsync(CancellationToken cancellationToken)
+    {
+        if (await client.GetListsAsync(file.Name, cancellationToken) is not [var list] || !SignedDocument.TryRead(list.Document.Memory, out var document))
+            return [];
+        var (body, flock) = (ListBody.Parser.ParseFrom(document.Body.Span), (await client.Node.GetAuthorityAsync(cancellationToken)).Reply);
+        using var key = keyPath is null ? null : OperatorOrders.Read(keyPath);
+        if (key is null || (document.SignerKey.Span.SequenceEqual(key.PublicKey) && document.FindProblem(ListFormat.Kind, $"{flock.Bloc}/{flock.Flock}", _ => OperatorRole.Operate) is null))
+        {
+            var pinned = KhanList.Read(body.Source).Services.Where(service => service.Program.Image is [not ('.' or '/'), ..] image && image.Contains('@', StringComparison.Ordinal));
+            foreach (var (service, artifact) in pinned.Join(body.Artifacts, InstanceOf, artifact => artifact.Instance, ValueTuple.Create))
+                _resolved[KeyOf(service)] = artifact;
+        }
+        return [.. body.Artifacts];
+    }
+}

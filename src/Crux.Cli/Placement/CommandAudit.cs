@@ -1,0 +1,48 @@
+using Crux.Cli.Text;
+using Crux.Khan;
+using Crux.Machines.Flock.Authority;
+using Crux.Node.Systems;
+using Crux.Placement;
+using Crux.Placement.Commands;
+using Grpc.Core;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>The part of <c>crux audit</c> that lists the signed commands to single nodes.</summary>
+internal static class CommandAudit
+{
+    /// <summary>The commands, and a warning if they can't be read. The orders must be shown even while the keepers are down.</summary>
+    public static async Task<(List<AuditedCommandJson> Commands, string Warning)> ReadAsync(CommandRun run, NodeConnection node, OrderSignatures signatures, CancellationToken cancellationToken)
+    {
+        var flock = (await node.GetAuthorityAsync(cancellationToken)).Reply;
+        try
+        {
+            using var call = new CommandDesk.CommandDeskClient(node.Invoker).ListAudit(new(), deadline: DateTime.UtcNow + run.Timeout, cancellationToken: cancellationToken);
+            return (await call.ResponseStream.ReadAllAsync(cancellationToken).Select(entry => Read(entry, $"{flock.Bloc}/{flock.Flock}", signatures)).ToListAsync(cancellationToken), "");
+        }
+        catch (RpcException problem) when (!cancellationToken.IsCancellationRequested)
+        {
+            return ([], problem.StatusCode == StatusCode.Unimplemented ? "" : "Uses of 'crux exec' and 'crux volume rm' are not shown, because group info did not answer. See 'crux info status'.");
+        }
+    }
+
+    public static void Write(Terminal terminal, List<AuditedCommandJson> commands)
+    {
+        if (commands.Count == 0)
+            return;
+        var table = new TextTable("TAKEN", "NODE", "SIGNED", "COMMAND");
+        foreach (var it in commands)
+            table.Add(it.TakenAt, it.Node, it.Verified ? new Cell(it.SignedBy, Tone.Good) : new Cell("not by us", Tone.Bad), string.Join(' ', it.Arguments.Select(KhanText.Quote).Prepend(it.What)));
+        terminal.Out.WriteLine();
+        table.Write(terminal);
+    }
+
+    private static AuditedCommandJson Read(AuditedCommand entry, string flockId, OrderSignatures signatures)
+    {
+        var signer = SignedDocument.TryRead(entry.Document.Memory, out var document) && document.FindProblem(CommandFormat.Kind, flockId, _ => OperatorRole.Operate) is null
+            ? signatures.OperatorOf(document.SignerKey)
+            : null;
+        var command = CommandFormat.Read(entry.Document.Memory);
+        return new(Words.At(entry.UnixMs), entry.Node, signer ?? entry.Operator, signer is not null, command is null ? "unknown" : CommandFormat.Describe(command), [.. command?.Arguments ?? []]);
+    }
+}

@@ -1,0 +1,4 @@
+namespace Crux.Cli.Placement;
+
+/// <summary>The line that <c>crux connect --json</c> writes once it listens.</summary>
+internal sealed record ConnectJson(string Name, string Address);

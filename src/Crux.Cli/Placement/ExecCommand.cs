@@ -1,0 +1,56 @@
+using System.CommandLine;
+using Crux.Placement;
+
+namespace Crux.Cli.Placement;
+
+/// <summary><c>crux exec</c>: runs a command inside an instance.</summary>
+internal static class ExecCommand
+{
+    public static Command Create(Terminal terminal, GlobalOptions options)
+    {
+        var name = UnsetVariable.Refuse(new Argument<string>("NAME") { Description = "One instance as 'crux ps' shows it, or a service for its first: web1.2, web1" });
+        var arguments = new Argument<string[]>("COMMAND") { Description = "After --: a program and its arguments. No shell reads them", Arity = ArgumentArity.OneOrMore };
+        var stdin = new Option<bool>("--stdin", "-i") { Description = "Pass standard input to the command" };
+        var node = new Option<string?>("--node") { Description = "Only an instance on this node", HelpName = "NAME" };
+        var command = new TaughtCommand("exec", "Runs a command inside an instance, and exits as it does.")
+        {
+            Arguments = { name, arguments },
+            Options = { stdin, node },
+            Examples = [("crux exec web1.0 -- ls -l", "in its folder, as its user"), ("crux exec -i db1 -- psql < dump.sql", "with input")],
+        };
+        OperatorOrders.NeedKey(command, options);
+        command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
+        {
+            var (run, parsed) = (client.Run, client.Run.Parsed);
+            if (new[] { parsed.GetValue(name)!, parsed.GetValue(arguments)![0] }.FirstOrDefault(word => word.StartsWith('-')) is { } unknown)
+                throw new Failure(ExitCode.Usage, $"'{unknown}' is not an option of 'crux exec', and a command gets no terminal. For a shell, use: crux exec -i NAME -- sh -i");
+            var instance = await FindAsync(client, parsed.GetValue(name)!, parsed.GetValue(node) ?? "", stop);
+            await using Stream output = terminal.OpenOutput(), error = terminal.OpenError();
+            var running = SignedCall.RunAsync(
+                client, parsed.GetValue(options.OperatorKey)!, new NodeCommand { NodeId = instance.NodeId, Exec = instance.Status.Id, Arguments = { parsed.GetValue(arguments)! } },
+                parsed.GetValue(stdin) ? terminal.OpenInput() : Stream.Null, Show, stop);
+            var code = await Task.WhenAny(running, terminal.ReaderLeaves()) == running ? await running : ExitCode.Ok;
+            run.Tell(() => new ExecJson("", "", code), _ => { });
+            return code;
+
+            void Show(Picket.ExecOutput part)
+            {
+                if (part.HasOutput || part.HasError)
+                    run.Tell(() => new ExecJson(part.Output.ToStringUtf8(), part.Error.ToStringUtf8(), null), _ => (part.HasError ? part.Error : part.Output).WriteTo(part.HasError ? error : output));
+            }
+        }));
+        return command;
+    }
+
+    private static async Task<InstanceState> FindAsync(PlacementClient client, string name, string node, CancellationToken cancellationToken)
+    {
+        var (service, index) = LogsCommand.Split(name);
+        var state = await client.GetStateAsync(new StateRequest { Service = service, Node = node }, cancellationToken);
+        // The id is what gets signed, so it is checked here, whatever the node says of it.
+        var prefix = $"{(InstanceName.TryParse(service, out var exact, out _) ? exact.Api : service)}.{(index is null ? "" : $"{index}.")}";
+        return PlacementText.InOrder(state.Instances).OrderBy(it => it.Outdated).FirstOrDefault(it => it.Status.Pid != 0 && it.State != InstanceStates.Unknown && IsMeant(it.Status.Id))
+            ?? throw new Failure(ExitCode.No, $"No instance of '{name}' has a running process. See 'crux ps {service}'. {state.Unavailable}".TrimEnd());
+
+        bool IsMeant(string id) => id.StartsWith(prefix, StringComparison.Ordinal) || id.StartsWith(Crux.Placement.Dean.LocalList.IdPrefix + prefix, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,43 @@
+using Crux.Khan;
+using Crux.Khan.Model;
+using Crux.Placement.Lists;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>Reads and checks what a list names on the operator's machine: its templates and its time zones.</summary>
+internal sealed class ListSurroundings
+{
+    private readonly List<KhanError> _errors = [];
+
+    public ListSurroundings(string listPath, KhanList list)
+    {
+        foreach (var service in list.Services.OrderBy(service => service.Line))
+        {
+            foreach (var source in service.Program.Files.Select(file => file.Source).Distinct())
+                Read(service, Path.GetDirectoryName(listPath) ?? "", source);
+            if (service.Schedule is { Zone: var zone } && !TimeZoneInfo.TryFindSystemTimeZoneById(zone, out _))
+                _errors.Add(ErrorAt(service, $"There is no time zone '{zone}' on this machine.", "Write a name from /usr/share/zoneinfo, such as \"Europe/Berlin\", or install tzdata."));
+        }
+    }
+
+    /// <summary>By their path in the list, in a fixed order.</summary>
+    public SortedDictionary<string, string> Templates { get; } = new(StringComparer.Ordinal);
+
+    public IReadOnlyList<KhanError> Errors => _errors;
+
+    public static KhanError ErrorAt(Service service, string message, string suggestion) => new(service.Line, service.Column, service.Name.Length, message, suggestion);
+
+    // Everybody with the role view can read an applied template, so a link in somebody's folder must not pull in a private file.
+    private static bool HasLink(string folder, string source) => source.Length > 0 && (new FileInfo(Path.Join(folder, source)).LinkTarget is not null || HasLink(folder, Path.GetDirectoryName(source)!));
+
+    private void Read(Service service, string folder, string source)
+    {
+        var path = Path.Join(folder, source);
+        if (HasLink(folder, source))
+            _errors.Add(ErrorAt(service, $"The template {path} is behind a symbolic link.", "Copy it into the list's folder."));
+        else if (!KhanFile.TryRead(path, out var text, out var problem, kind: "template"))
+            _errors.Add(ErrorAt(service, problem, "After 'from', write the path of a text file, relative to the list."));
+        else
+            _errors.AddRange(FileTemplate.Read(Templates[source] = text, service).Errors.Select(error => error with { Template = (path, text) }));
+    }
+}

@@ -1,0 +1,48 @@
+using Crux.Node.Systems;
+using Crux.Picket;
+using Crux.Placement;
+using Crux.Placement.Commands;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>Signs a command and its input for one node, and reads the answers.</summary>
+internal static class SignedCall
+{
+    private const int ChunkBytes = 64 << 10;
+
+    /// <summary>Returns the command's exit code.</summary>
+    /// <param name="command">With the node's id.</param>
+    public static async Task<int> RunAsync(PlacementClient client, string keyPath, NodeCommand command, Stream input, Action<ExecOutput> show, CancellationToken cancellationToken)
+    {
+        using var key = OperatorOrders.Read(keyPath);
+        var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
+        using var call = new CommandDesk.CommandDeskClient(client.Node.Invoker).Run(cancellationToken: cancellationToken);
+        // A write fails when the node has ended the call. The reason is in the replies.
+        await call.RequestStream.WriteAsync(new CommandRequest { NodeId = command.NodeId }, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task? sending = null;
+        await foreach (var reply in call.ResponseStream.ReadAllAsync(cancellationToken))
+        {
+            // Not awaited: a read from a keyboard can't be cancelled.
+            sending ??= Task.Run(() => SendAsync(reply.Challenge), cancellationToken);
+            if (reply.Output is { HasExitCode: true })
+                return reply.Output.ExitCode;
+            show(reply.Output ?? new());
+        }
+        throw new Failure(ExitCode.Refused, "The node ended the call before the command had ended.");
+
+        async Task SendAsync(ByteString challenge)
+        {
+            var (next, buffer) = (new NodeCommand(command) { Challenge = challenge }, new byte[ChunkBytes]);
+            while (true)
+            {
+                var document = SignedDocument.Sign(key, CommandFormat.Kind, $"{flock.Bloc}/{flock.Flock}", next.ToByteArray());
+                await call.RequestStream.WriteAsync(new CommandRequest { Document = UnsafeByteOperations.UnsafeWrap(document) }, cancellationToken);
+                if (!next.HasExec && next.Input.IsEmpty)
+                    return;
+                next = new NodeCommand { NodeId = command.NodeId, Challenge = challenge, Sequence = next.Sequence + 1, Input = ByteString.CopyFrom(buffer, 0, await input.ReadAsync(buffer, cancellationToken)) };
+            }
+        }
+    }
+}

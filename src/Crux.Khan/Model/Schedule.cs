@@ -1,0 +1,34 @@
+using Cronos;
+
+namespace Crux.Khan.Model;
+
+/// <summary>When an <c>every</c> job runs.</summary>
+/// <param name="Cron">Five fields, six with seconds first, or a macro such as <c>@daily</c>.</param>
+/// <param name="Zone">An IANA name. It is not checked here, because that needs the machine's time zone files.</param>
+public sealed record Schedule(string Cron, string Zone = "UTC")
+{
+    private const int FieldsWithSeconds = 6;
+
+    /// <summary>Why <see cref="Cron"/> can't be used; null if it can.</summary>
+    public string? FindProblem()
+    {
+        try
+        {
+            return NextAfter(DateTimeOffset.UnixEpoch, TimeZoneInfo.Utc) is null ? "No day has that date." : null;
+        }
+        catch (Exception problem) when (problem is FormatException or ArgumentException or MissingSeedException)
+        {
+            return problem is CronFormatException ? problem.Message.Replace("The given cron expression has an invalid format. ", "", StringComparison.Ordinal) : "It is not a cron expression.";
+        }
+    }
+
+    /// <summary>The first time after <paramref name="time"/>. A fixed time that daylight saving skips or repeats comes once.</summary>
+    public DateTimeOffset? NextAfter(DateTimeOffset time, TimeZoneInfo zone)
+    {
+        var fields = Cron.Split(default(char[]), StringSplitOptions.RemoveEmptyEntries);
+        return CronExpression.Parse(string.Join(' ', fields), fields.Length == FieldsWithSeconds ? CronFormat.IncludeSeconds : CronFormat.Standard).GetNextOccurrence(time, zone);
+    }
+
+    /// <inheritdoc/>
+    public override string ToString() => $"{Cron} {Zone}";
+}

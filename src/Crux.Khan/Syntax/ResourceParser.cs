@@ -1,0 +1,102 @@
+using Crux.Khan.Model;
+
+namespace Crux.Khan.Syntax;
+
+/// <summary>Reads the settings <c>image</c>, <c>volume</c>, <c>file</c>, <c>on change</c> and <c>uses</c>.</summary>
+internal sealed class ResourceParser(TokenReader tokens)
+{
+    private const int MaxOfAKind = 32, MaxPathLength = 200, FirstUnprivilegedPort = 1024, DigestDigits = 64;
+
+    private static readonly (string Name, int Number)[] Signals = [("HUP", 1), ("INT", 2), ("QUIT", 3), ("USR1", 10), ("USR2", 12), ("TERM", 15), ("WINCH", 28)];
+
+    private readonly ValueParser _values = new(tokens);
+
+    public string Image()
+    {
+        const string Example = "image \"registry.example/db:17\"";
+        if (tokens.AtLineEnd || tokens.Next.Is("}"))
+            return "";
+        var (token, image) = (tokens.Next, _values.PlainString("an image in quotes", Example));
+        if (image is ['.' or '/', ..])
+            return image;
+        if (image.Length == 0 || !char.IsAsciiLetterOrDigit(image[0]) || !image.All(c => char.IsAsciiLetterOrDigit(c) || "._-/:@".Contains(c, StringComparison.Ordinal)))
+            throw new SyntaxException(token, $"{token.Quoted} is not an image.", $"Write a reference, or a path that starts with ./ or /: {Example}");
+        if (image.Split('@', 2) is [_, var digest] && !(digest.Split(':') is ["sha256", { Length: DigestDigits } hex] && hex.All(char.IsAsciiHexDigitLower)))
+            throw new SyntaxException(token, "The image's digest is malformed.", $"After the @, write sha256: and {DigestDigits} lower-case hexadecimal digits.");
+        return image;
+    }
+
+    public (string, string) Volume(ProgramSettings program)
+    {
+        const string Example = "volume data, or in a container: volume data at \"/var/lib/db\"";
+        var name = tokens.Expect(TokenKind.Word, "a name for the volume", Example);
+        if (!NameRules.Holds(name.Text) || name.Text.Contains('.', StringComparison.Ordinal))
+            throw new SyntaxException(name, $"{name.Quoted} can't be the name of a volume.", $"Use up to {NameRules.MaxLength} letters, digits, '-' and '_', with a letter first.");
+        var (token, path) = (tokens.AfterNext, tokens.TryTake("at") ? Path(Example) : "");
+        if (path is [not '/', ..])
+            throw new SyntaxException(token, $"{token.Quoted} is not an absolute path.", $"For example: {Example}");
+        DemandNew(name, "volume", program.Volumes, it => it.Name == name.Text || (path.Length > 0 && it.Path == path));
+        return (name.Text, path);
+    }
+
+    public (string, string) File(ProgramSettings program)
+    {
+        const string Example = "file \"nginx.conf\" from \"nginx.conf.in\"";
+        var (token, path) = (tokens.Next, Path(Example));
+        DemandNew(token, "file", program.Files, it => Contains(it.Path, path) || Contains(path, it.Path));
+        tokens.Expect("from", Example);
+        var (from, source) = (tokens.Next, Path(Example));
+        return source[0] != '/' ? (path, source) : throw new SyntaxException(from, "A template must be in the list's folder or below it.", $"Write a relative path: {Example}");
+
+        static bool Contains(string outer, string inner) => $"{inner.TrimStart('/')}/".StartsWith($"{outer.TrimStart('/')}/", StringComparison.Ordinal);
+    }
+
+    public int? OnChange()
+    {
+        const string Example = "on change signal HUP";
+        tokens.Expect("change", Example);
+        if (tokens.TryTake("restart"))
+            return null;
+        if (tokens.TryTake("ignore"))
+            return 0;
+        if (!tokens.TryTake("signal"))
+            throw tokens.Unexpected("'signal', 'restart' or 'ignore'", Example, "signal", "restart", "ignore");
+        return Signal(Example);
+    }
+
+    public int Signal(string example) => Array.Find(Signals, signal => tokens.TryTake(signal.Name) || tokens.TryTake($"SIG{signal.Name}")).Number is > 0 and var number
+        ? number
+        : throw tokens.Unexpected($"a signal ({string.Join(", ", Signals.Select(signal => signal.Name))})", example);
+
+    public (string, NetAddress) Use(ProgramSettings program)
+    {
+        const string Example = "uses web1 as 127.0.0.1:8080";
+        var (api, instance) = _values.ServiceName(Example);
+        tokens.Expect("as", Example);
+        var token = tokens.Next;
+        var text = token.Kind == TokenKind.String ? _values.PlainString("an address", Example) : tokens.Expect(TokenKind.Number, "an address and a port", Example).Text;
+        if (!NetAddress.TryParse(text, out var address) || address is not { IsV4: true, IsLoopback: true, Port: >= FirstUnprivilegedPort } || address.ToString() != text)
+            throw new SyntaxException(token, $"{token.Quoted} can't be the address of 'uses'.", $"Write an IPv4 loopback address and a port from {FirstUnprivilegedPort} up: {Example}");
+        DemandNew(token, "uses", program.Uses, it => it.Address == address);
+        return program.FixedPorts.Contains(address.Port)
+            ? throw new SyntaxException(token, $"The block already uses port {address.Port}.", "Give each port its own number.")
+            : (instance?.ToString() ?? api, address);
+    }
+
+    private static void DemandNew<T>(Token at, string setting, IReadOnlyList<T> earlier, Func<T, bool> conflicts)
+    {
+        if (earlier.Any(conflicts))
+            throw new SyntaxException(at, $"{at.Quoted} conflicts with an earlier '{setting}' line.", "Change or remove one of them.");
+        if (earlier.Count == MaxOfAKind)
+            throw new SyntaxException(at, $"A block has at most {MaxOfAKind} '{setting}' lines.", "Remove some.");
+    }
+
+    private string Path(string example)
+    {
+        var (token, path) = (tokens.Next, _values.PlainString("a path in quotes", example));
+        var parts = path.Split('/').Where(part => part is not ("" or ".")).ToList();
+        return parts.Count == 0 || parts.Contains("..") || path.Length > MaxPathLength || path.Any(char.IsControl)
+            ? throw new SyntaxException(token, $"{token.Quoted} can't be used as a path here.", $"Write one of up to {MaxPathLength} characters, without '..'.")
+            : (path[0] == '/' ? "/" : "") + string.Join('/', parts);
+    }
+}

@@ -1,0 +1,144 @@
+using System.Globalization;
+using Crux.Node.Systems;
+using Crux.Picket.Launching;
+using Crux.Picket.Linux;
+using Crux.Picket.Protocol;
+using Microsoft.Win32.SafeHandles;
+
+namespace Crux.Picket.Containers;
+
+/// <summary>Prepares the mounts and the command for the processes of one container.</summary>
+/// <remarks>
+/// crun itself runs in the container's user namespace, so nothing in an image or a spec is mounted or run with the machine's root rights.
+/// The <c>Prepare</c> methods run inside <see cref="MountView.Enter"/>, and their mounts end with the process.
+/// </remarks>
+internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFolder folder, string socketFolder)
+{
+    public const string Runtime = "crun";
+
+    private const string Name = "instance", PortSetting = "net.ipv4.ip_unprivileged_port_start";
+    private const nuint NoSetuidOrDevices = 2 | 4;
+    private const int Lazily = 2;
+
+    private static readonly string[] SharedPaths = ["/sys", "/etc/hosts", "/etc/resolv.conf"];
+
+    private UnpackedImage? _image;
+
+    private string Bundle => Path.Combine(folder.Scratch, "bundle");
+
+    private string State => Path.Combine(folder.Scratch, "state");
+
+    /// <summary>Why this machine can't run the container; null if it can.</summary>
+    public static string? FindObstacle(InstanceSpec spec, Isolation isolation)
+    {
+        if (Spawner.FindTool(Runtime) is null)
+            return "This machine has no crun. Run 'apt-get install crun'.";
+        if (!isolation.Mounts || !UserBlocks.AreAvailable)
+            return "Containers need a launcher that runs as the machine's root. Run 'systemctl enable --now fulcrum-launcher'.";
+        var first = int.Parse(File.ReadAllText($"/proc/sys/{PortSetting.Replace('.', '/')}"), CultureInfo.InvariantCulture);
+        return spec.Ports.FirstOrDefault(port => port.Number > 0 && port.Number < first) is { } low
+            ? $"A container can't listen on port {low.Number} here. Use a port from {first} up, or run 'sysctl {PortSetting}={low.Number}' on the node."
+            : null;
+    }
+
+    /// <summary>Reads the image once. The first call must be outside the instance's view.</summary>
+    /// <exception cref="InstanceRefusedException">The image can't be used.</exception>
+    public UnpackedImage Load() => _image ??= Refusing(() => new UnpackedImage(site.Artifacts.PathOf(stored.Start.Spec)!));
+
+    /// <summary>Discards what the last run wrote, and returns a mount of the image for <see cref="PrepareRun"/>.</summary>
+    public SafeFileHandle Reset()
+    {
+        if (!InstanceUsers.IsInBlock(stored.User) || !site.Isolation.Mounts || stored.User % UserBlocks.Size != 0)
+            throw new InstanceRefusedException("The instance has no block of uids, which a container needs.");
+        site.Trash.Add(folder.Scratch);
+        Directory.CreateDirectory(Bundle);
+        Directory.CreateDirectory(folder.Files);
+        Own(Directory.CreateDirectory(State, Modes.Private).FullName);
+        return UserNamespace.Detach(Load().Tree.Root);
+    }
+
+    /// <summary>Returns the command that runs the container, passes signals on to it, and exits as it does.</summary>
+    public string[] PrepareRun(SafeFileHandle image, Invocation invocation, StandardStreams streams)
+    {
+        var spec = stored.Start.Spec;
+        using var users = UserNamespace.Create(stored.User, site.Isolation.Group);
+        var crun = Enter(users);
+        var root = MountRoot(image, users);
+        foreach (var file in spec.Files.Where(file => file.Path[0] == '/'))
+            Link(Refusing(() => root.Resolve(file.Path, followLast: false)), ContainerPaths.Files + file.Path);
+        // Every user of the container may open /dev/stdout.
+        File.SetUnixFileMode(streams.Output, Modes.Open);
+        (string, string, bool)[] binds =
+        [
+            (folder.Work, ContainerPaths.Work, true), (folder.Files, ContainerPaths.Files, false), (socketFolder, ContainerPaths.Node, false),
+            .. SharedPaths.Where(path => Libc.RealPath(path) is not null && spec.Files.All(file => file.Path != path)).Select(path => (path, path, false)),
+            .. spec.Volumes.Select(volume => (site.Volumes.PathOf(VolumeId.Of(spec, volume)), ContainerPaths.Of(volume), true)),
+        ];
+        File.WriteAllText(Path.Combine(Bundle, "config.json"), RuntimeConfig.Bundle(RuntimeConfig.Process(Load().Config, Load().User, invocation), root.Root, binds).ToJsonString());
+        return [.. crun, "run", "--bundle", Bundle, Name];
+    }
+
+    /// <summary>Returns the command that runs a further process in the container of <paramref name="main"/>.</summary>
+    public string[] PrepareExec(ProcessHandle main, Invocation invocation)
+    {
+        using var users = UserNamespace.Of(main, stored.User) ?? throw new InstanceRefusedException("the container is not running yet");
+        var (crun, process) = (Enter(users), Path.Combine(Bundle, "process.json"));
+        File.WriteAllText(process, RuntimeConfig.Process(Load().Config, Load().User, invocation).ToJsonString());
+        return [.. crun, "exec", "--process", process, Name];
+    }
+
+    private static T Refusing<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (InvalidDataException problem)
+        {
+            throw new InstanceRefusedException($"The image can't be run. {problem.Message}");
+        }
+    }
+
+    private void Own(string path) => Libc.GiveTo(path, stored.User, stored.User);
+
+    // Returns the start of a command that runs crun as the container's root.
+    private string[] Enter(SafeFileHandle users)
+    {
+        Libc.Demand(Libc.Mount("tmpfs", Bundle, "tmpfs", NoSetuidOrDevices, "mode=755,size=16m"), $"mount {Bundle}");
+        var path = Path.Combine(Bundle, "users");
+        File.WriteAllBytes(path, []);
+        MountView.Attach(users, path);
+        // crun refuses some machines that have both versions of cgroups, although the launcher manages them.
+        _ = Libc.Unmount("/sys/fs/cgroup/unified", Lazily);
+        return [Spawner.Tool("nsenter"), $"--user={path}", "--setuid=0", "--setgid=0", "--", Spawner.Tool(Runtime), "--root", State, "--cgroup-manager=disabled"];
+    }
+
+    private RootedTree MountRoot(SafeFileHandle image, SafeFileHandle users)
+    {
+        var (bundle, layer) = (new DirectoryInfo(Bundle), Directory.CreateDirectory(Path.Combine(folder.Scratch, "layer"), Modes.Private));
+        var (lower, root) = (bundle.CreateSubdirectory("image").FullName, bundle.CreateSubdirectory("rootfs").FullName);
+        UserNamespace.AttachMapped(image, users, lower);
+        Own(layer.CreateSubdirectory("upper").FullName);
+        layer.CreateSubdirectory("work");
+        // By descriptor, because a comma or a colon in a path would end the option. Without "volatile", each exit would flush the whole disk.
+        using SafeFileHandle below = Libc.Open(lower, Libc.PathOnly), above = Libc.Open(layer.FullName, Libc.PathOnly);
+        var options = $"lowerdir={below.ProcPath()},upperdir={above.ProcPath()}/upper,workdir={above.ProcPath()}/work,volatile";
+        Libc.Demand(Libc.Mount("overlay", root, "overlay", NoSetuidOrDevices, options), "mount the image (containers need Linux 5.19 with overlayfs)");
+        return new RootedTree(root);
+    }
+
+    private void Link(string place, string target)
+    {
+        MakeDirectory(Path.GetDirectoryName(place)!);
+        RootedTree.Remove(place);
+        Own(File.CreateSymbolicLink(place, target).FullName);
+    }
+
+    private void MakeDirectory(string path)
+    {
+        if (Directory.Exists(path))
+            return;
+        MakeDirectory(Path.GetDirectoryName(path)!);
+        Own(Directory.CreateDirectory(path).FullName);
+    }
+}

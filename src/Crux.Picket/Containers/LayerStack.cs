@@ -1,0 +1,89 @@
+using System.Formats.Tar;
+using Crux.Picket.Linux;
+
+namespace Crux.Picket.Containers;
+
+/// <summary>Applies an image's layers to one directory. Devices, pipes, extended attributes and the setuid and setgid bits of files are dropped.</summary>
+internal sealed class LayerStack(RootedTree tree)
+{
+    /// <summary>An image with more entries is refused.</summary>
+    private const int MaxEntries = 2_000_000;
+
+    private const uint Nobody = 65_534;
+    private const string Whiteout = ".wh.", Opaque = ".wh..wh..opq";
+
+    private int _entries;
+
+    /// <param name="tar">Seekable.</param>
+    /// <exception cref="InvalidDataException">The layer is malformed, or a path in it has <c>..</c>.</exception>
+    public void Apply(Stream tar)
+    {
+        // Whiteouts concern only lower layers, wherever they stand in this one.
+        foreach (var (_, parts) in Read(tar))
+        {
+            if (++_entries > MaxEntries)
+                throw new InvalidDataException($"It has more than {MaxEntries} files.");
+            if (parts[^1].StartsWith(Whiteout, StringComparison.Ordinal))
+                Hide(string.Join('/', parts[..^1]), parts[^1]);
+        }
+        foreach (var (entry, _) in Read(tar).Where(it => !it.Parts.Any(part => part.StartsWith(Whiteout, StringComparison.Ordinal))))
+            Add(entry, tree.Resolve(entry.Name, followLast: false));
+    }
+
+    private static IEnumerable<(TarEntry Entry, string[] Parts)> Read(Stream tar)
+    {
+        tar.Position = 0;
+        using var reader = new TarReader(tar, leaveOpen: true);
+        while (reader.GetNextEntry() is { } entry)
+        {
+            var parts = RootedTree.PartsOf(entry.Name);
+            if (parts.Any(part => part is ".." or Whiteout or Whiteout + "." or Whiteout + ".."))
+                throw new InvalidDataException($"The path '{entry.Name}' in a layer leads outside its folder.");
+            if (parts.Length > 0 && entry.EntryType != TarEntryType.GlobalExtendedAttributes)
+                yield return (entry, parts);
+        }
+    }
+
+    private static uint IdOf(int id) => (uint)id < UserBlocks.Size ? (uint)id : Nobody;
+
+    private void Hide(string directory, string marker)
+    {
+        // A lower layer's link is about to be replaced by this directory; what it points to must stay.
+        var parent = tree.Resolve(directory);
+        if (parent != Path.Join(tree.Root, directory) || !Directory.Exists(parent))
+            return;
+        foreach (var path in marker == Opaque ? Directory.GetFileSystemEntries(parent) : [Path.Join(parent, marker[Whiteout.Length..])])
+            RootedTree.Remove(path);
+    }
+
+    private void Add(TarEntry entry, string path)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        if (entry.EntryType != TarEntryType.Directory || !RootedTree.IsDirectory(path))
+            RootedTree.Remove(path);
+        switch (entry.EntryType)
+        {
+            case TarEntryType.Directory:
+                Directory.CreateDirectory(path).UnixFileMode = entry.Mode & (UnixFileMode)0xFFF;
+                break;
+            case TarEntryType.RegularFile or TarEntryType.V7RegularFile or TarEntryType.ContiguousFile:
+                using (var file = new FileStream(path, FileMode.CreateNew, FileAccess.Write, FileShare.None, bufferSize: 0))
+                {
+                    entry.DataStream?.CopyTo(file);
+                    File.SetUnixFileMode(file.SafeFileHandle, entry.Mode & Launching.Modes.Open);
+                    File.SetLastWriteTimeUtc(file.SafeFileHandle, entry.ModificationTime.UtcDateTime);
+                }
+                break;
+            case TarEntryType.SymbolicLink:
+                File.CreateSymbolicLink(path, entry.LinkName);
+                break;
+            case TarEntryType.HardLink:
+                if (Libc.Link(tree.Resolve(entry.LinkName, followLast: false), path) < 0)
+                    throw new InvalidDataException($"The hard link '{entry.Name}' points to '{entry.LinkName}', which is not a file of the image.");
+                return;
+            default:
+                return;
+        }
+        Libc.GiveTo(path, IdOf(entry.Uid), IdOf(entry.Gid));
+    }
+}

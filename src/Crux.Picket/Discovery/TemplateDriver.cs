@@ -1,0 +1,83 @@
+using System.Threading.Channels;
+using Crux.Machines.Registry;
+using Crux.Node.Systems;
+using Crux.Picket.Linux;
+using Crux.Picket.Protocol;
+
+namespace Crux.Picket.Discovery;
+
+/// <summary>Follows the services that this node's instances list or use, and has the launcher render their files again.</summary>
+internal sealed class TemplateDriver(NodeContext node, StatusBoard board, LauncherLink launcher, PicketReporter reporter)
+{
+    /// <summary>A file lists the best so many instances of a service.</summary>
+    private const int MaxAddresses = 1_000;
+
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1);
+
+    private readonly RenderTimes _times = new(node.Clock.Now());
+
+    /// <summary>The addresses for a spec's files. A service is left out, and so keeps its last ones, while it has none or the registry is not synchronized.</summary>
+    /// <param name="isFirst">Whether a partial answer is better than none.</param>
+    public async Task<Dictionary<string, string>> FindAddressesAsync(InstanceSpec spec, bool isFirst, CancellationToken cancellationToken)
+    {
+        var found = new Dictionary<string, string>();
+        foreach (var service in spec.Listed)
+        {
+            try
+            {
+                var answer = await node.Reeve.FindAsync(Selector.Parse(service), cancellationToken);
+                if ((isFirst || answer is { IsComplete: true, Steward: StewardPhase.Ready }) && Offers.Listed(answer.Ranked) is { Count: > 0 } offers)
+                    found[service] = string.Join(',', offers.Take(MaxAddresses).Select(offer => offer.Entry.Address).Distinct().Order());
+            }
+            catch (InvalidOperationException problem)
+            {
+                reporter.NotRendered(spec.Id, problem.Message);
+            }
+        }
+        return found;
+    }
+
+    public async Task RenderAsync(InstanceSpec spec, CancellationToken cancellationToken)
+    {
+        if (board.Current.Any(it => it.Status.Id == spec.Id && TakesSignals(it)))
+            await launcher.AskAsync(new Request { Render = new() { Id = spec.Id, Spec = spec, Addresses = { await FindAddressesAsync(spec, isFirst: false, cancellationToken) } } }, cancellationToken);
+    }
+
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        while (await board.WatchAsync(stopping).AnyAsync(instances => instances.Any(IsFollower), stopping))
+        {
+            var changes = Channel.CreateBounded<bool>(1);
+            using var watches = new ServiceWatches(node.Reeve, () => changes.Writer.TryWrite(true));
+            await using var timer = node.Clock.Time.CreateTimer(_ => changes.Writer.TryWrite(true), null, TimeSpan.Zero, LookPeriod);
+            while (await changes.Reader.ReadAsync(stopping) && board.Current.Where(IsFollower).ToList() is { Count: > 0 } followers)
+            {
+                watches.Follow([.. followers.SelectMany(it => it.View.Spec.Listed.Concat(it.View.Spec.Uses.Select(use => use.Service)))]);
+                _times.KeepOnly(followers.Select(it => it.Status.Id));
+                foreach (var instance in followers.Where(it => it.View.Spec.Listed.Count > 0 && TakesSignals(it)))
+                    await RefreshAsync(instance.View.Spec, stopping);
+            }
+        }
+    }
+
+    private static bool IsFollower(TrackedInstance instance) => instance.Status.Phase != InstancePhase.Stopped && instance.View.Spec.Listed.Count + instance.View.Spec.Uses.Count > 0;
+
+    private static bool TakesSignals(TrackedInstance instance) =>
+        instance.Status.Phase != InstancePhase.Starting || Libc.BootMs - instance.View.State.StartedBootMs > RenderTimes.StartTime.TotalMilliseconds;
+
+    private async Task RefreshAsync(InstanceSpec spec, CancellationToken cancellationToken)
+    {
+        var addresses = await FindAddressesAsync(spec, isFirst: false, cancellationToken);
+        if (!_times.IsDue(spec, string.Concat(addresses), node.Clock.Now()))
+            return;
+        try
+        {
+            await launcher.AskAsync(new Request { Render = new() { Id = spec.Id, Addresses = { addresses } } }, cancellationToken);
+            _times.Sent(spec.Id);
+        }
+        catch (InstanceRefusedException problem)
+        {
+            reporter.NotRendered(spec.Id, problem.Message);
+        }
+    }
+}

@@ -1,0 +1,51 @@
+using System.Runtime.CompilerServices;
+using Crux.Machines.Registry;
+using Crux.Services.Reeve;
+
+namespace Crux.Picket.Dns;
+
+/// <summary>Looks names up in reeve's cache.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class DnsNames(ReeveDriver reeve)
+{
+    /// <summary>Any local user can ask, so DNS gets only a part of the selectors that reeve follows. A further name fails until an earlier one has been unused for a minute.</summary>
+    private const int MaxNames = 1_024, KeepMs = 60_000;
+
+    /// <summary>Queries that wait for the steward; a further one fails.</summary>
+    private const int MaxWaiting = 256;
+
+    private readonly ConditionalWeakTable<ReeveAnswer, DnsTargets> _targets = [];
+    private readonly Dictionary<Selector, long> _askedAt = [];
+    private int _waiting;
+
+    /// <summary>Completes at once unless the name is new.</summary>
+    public async ValueTask<DnsTargets> FindAsync(DnsQuery query, CancellationToken cancellationToken)
+    {
+        if (query.Service is not { } service)
+            return DnsTargets.Of(query);
+        try
+        {
+            return Interlocked.Increment(ref _waiting) <= MaxWaiting && Admit(service) ? _targets.GetValue(await reeve.FindAsync(service, cancellationToken), DnsTargets.Of) : DnsTargets.Failure;
+        }
+        catch (Exception problem) when (problem is InvalidOperationException or OperationCanceledException)
+        {
+            return DnsTargets.Failure;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waiting);
+        }
+    }
+
+    private bool Admit(Selector service)
+    {
+        var now = Environment.TickCount64;
+        lock (_askedAt)
+        {
+            if (_askedAt.Count == MaxNames && !_askedAt.ContainsKey(service) && !(_askedAt.MinBy(it => it.Value) is var oldest && now - oldest.Value > KeepMs && _askedAt.Remove(oldest.Key)))
+                return false;
+            _askedAt[service] = now;
+            return true;
+        }
+    }
+}

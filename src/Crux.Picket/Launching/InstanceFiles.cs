@@ -1,0 +1,68 @@
+using System.Text;
+using Crux.Picket.Linux;
+using Crux.Picket.Protocol;
+
+namespace Crux.Picket.Launching;
+
+/// <summary>The rendered files of one instance. They are in a folder that only the launcher can write, and the instance reaches them by symbolic links.</summary>
+internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, CommandLine commands, bool ownUser)
+{
+    /// <summary>Links <paramref name="path"/> in a working directory that the instance does not own yet. A directory of the artifact on the way becomes one of links.</summary>
+    public static void Link(string work, string path, string files)
+    {
+        var place = work;
+        foreach (var part in path.Split('/')[..^1])
+        {
+            place = Path.Combine(place, part);
+            var source = new FileInfo(place).LinkTarget;
+            if (source is not null)
+                File.Delete(place);
+            Directory.CreateDirectory(place);
+            foreach (var entry in Directory.Exists(source) ? Directory.GetFileSystemEntries(source) : [])
+                File.CreateSymbolicLink(Path.Combine(place, Path.GetFileName(entry)), entry);
+        }
+        File.Delete(Path.Combine(work, path));
+        File.CreateSymbolicLink(Path.Combine(work, path), Path.Combine(files, path));
+    }
+
+    /// <summary>Takes new addresses or templates into the stored spec.</summary>
+    /// <exception cref="InstanceRefusedException">The templates are not valid for this instance.</exception>
+    public void Take(RenderCall call)
+    {
+        var start = stored.Start.Clone();
+        if (call.Spec is { } next)
+        {
+            if (!next.Files.Select(file => file.Path).SequenceEqual(start.Spec.Files.Select(file => file.Path)))
+                throw new InstanceRefusedException("The paths of a running instance's files can't change.");
+            start.Spec.Files.Clear();
+            start.Spec.Listed.Clear();
+            start.Spec.MergeFrom(new InstanceSpec { Files = { next.Files }, Listed = { next.Listed }, FilesDigest = next.FilesDigest });
+        }
+        if (SpecRules.FindProblem(start.Spec) is { } problem)
+            throw new InstanceRefusedException(problem);
+        start.Addresses.MergeFrom(call.Addresses.Where(it => start.Spec.Listed.Contains(it.Key)).ToDictionary());
+        stored.Start = start;
+    }
+
+    /// <summary>Replaces the files that differ, each by a rename. Returns whether any did.</summary>
+    public bool Write()
+    {
+        var renderer = new FileRenderer(commands.Values, stored.Start.Addresses);
+        var changed = stored.Start.Spec.Files.Select(file => (Path: Path.Join(folder.Files, file.Path), Bytes: Encoding.UTF8.GetBytes(renderer.Render(file.Content))))
+            .Where(file => !File.Exists(file.Path) || !File.ReadAllBytes(file.Path).SequenceEqual(file.Bytes)).ToList();
+        var temporary = folder.Files + ".tmp";
+        foreach (var (path, bytes) in changed)
+        {
+            File.Delete(temporary);
+            using (var file = Libc.Open(temporary, Libc.WriteOnly | Libc.Create))
+                RandomAccess.Write(file, bytes, 0);
+            if (ownUser)
+                Libc.GiveTo(temporary, stored.User, stored.User);
+            // A container has many users, and nobody outside it can reach its folder.
+            File.SetUnixFileMode(temporary, (bytes is [(byte)'#', (byte)'!', ..] ? Modes.Runnable : Modes.Readable) & (stored.Start.Spec.Image ? Modes.Open : Modes.Private));
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            File.Move(temporary, path, overwrite: true);
+        }
+        return changed.Count > 0;
+    }
+}

@@ -1,0 +1,8 @@
+using Microsoft.Win32.SafeHandles;
+
+namespace Crux.Picket.Linux;
+
+/// <summary>The descriptors that a new process starts with.</summary>
+/// <param name="Error">Null for the same as <paramref name="Output"/>.</param>
+/// <param name="Input">Null for <c>/dev/null</c>.</param>
+internal sealed record StandardStreams(SafeFileHandle Output, SafeFileHandle? Error = null, SafeFileHandle? Input = null);

@@ -1,0 +1,33 @@
+using System.Globalization;
+using System.Text;
+using Crux.Store;
+using Google.Protobuf;
+
+namespace Crux.Placement.Commands;
+
+/// <summary>The newest signed commands of the whole flock, in group info.</summary>
+internal sealed class CommandAuditStore(IGroupInfo info)
+{
+    /// <summary>Each further entry replaces the oldest.</summary>
+    private const int MaxEntries = 1_000;
+
+    private const int MaxAttempts = 64;
+    private const string Entries = "crux/commands/v1/entries/", Count = "crux/commands/v1/count";
+
+    public async Task AddAsync(AuditedCommand command, CancellationToken cancellationToken)
+    {
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            var stored = await info.GetAsync(Count, cancellationToken);
+            var count = stored is not null && long.TryParse(stored.Value.Span, CultureInfo.InvariantCulture, out var number) ? number : 0;
+            InfoWrite[] writes = [new($"{Entries}{count % MaxEntries}", command.ToByteArray()), new(Count, Encoding.ASCII.GetBytes($"{count + 1}"))];
+            if ((await info.CommitAsync(new([new(Count, stored?.Revision ?? 0)], writes), cancellationToken)).Succeeded)
+                return;
+        }
+        throw PlacementFault.Refused("Too many commands are being recorded at once, so this one was not run. Try again.");
+    }
+
+    /// <summary>The oldest first.</summary>
+    public async Task<IEnumerable<AuditedCommand>> ListAsync(CancellationToken cancellationToken) =>
+        (await info.ListAsync(Entries, cancellationToken)).Entries.OrderBy(entry => entry.Revision).Select(entry => AuditedCommand.Parser.ParseFrom(entry.Value.Span));
+}

@@ -1,0 +1,59 @@
+using System.Runtime.CompilerServices;
+using Crux.Node.Systems;
+using Crux.Picket;
+using Crux.Store;
+using Grpc.Core;
+
+namespace Crux.Placement.Commands;
+
+/// <summary>Verifies, records and runs a command that is meant for this node.</summary>
+internal sealed class CommandPeersService(NodeContext node) : CommandPeers.CommandPeersBase
+{
+    /// <summary>How long a challenge holds, so that a relaying node can't keep a command for later.</summary>
+    private static readonly TimeSpan ChallengeLimit = TimeSpan.FromSeconds(30);
+
+    public override async Task Run(IAsyncStreamReader<CommandRequest> requestStream, IServerStreamWriter<CommandReply> responseStream, ServerCallContext context)
+    {
+        var (verifier, token, began) = (new CommandVerifier(node.Facts.Id, node.Facts.FlockId, node.Operators.RoleOf), context.CancellationToken, node.Clock.Now());
+        try
+        {
+            await responseStream.WriteAsync(new CommandReply { Challenge = verifier.Challenge }, token);
+            if (!await requestStream.MoveNext(token) || node.Clock.Now() > began + ChallengeLimit)
+                throw PlacementFault.Refused("The command did not arrive in time. Try again.");
+            var command = verifier.Take(requestStream.Current.Document.Memory);
+            var entry = new AuditedCommand
+            {
+                UnixMs = node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+                Node = node.Facts.Name,
+                Operator = node.Operators.NameOf(verifier.Signer!.Value),
+                Document = requestStream.Current.Document,
+            };
+            await new CommandAuditStore(node.Get<IGroupInfo>()).AddAsync(entry, token);
+            var described = CommandFormat.Describe(command);
+            new PlacementReporter(node.Loggers).Commanded(entry.Operator, described);
+            if (command.HasRemoveVolume)
+            {
+                await node.Get<IPicket>().RemoveVolumeAsync(command.RemoveVolume, token);
+                await responseStream.WriteAsync(new CommandReply { Output = new() { ExitCode = 0 } }, token);
+                return;
+            }
+            await foreach (var output in node.Get<IPicket>().ExecAsync(command.Exec, command.Arguments, ReadInputAsync(requestStream, verifier, CancellationToken.None), token))
+                await responseStream.WriteAsync(new CommandReply { Output = output }, token);
+        }
+        catch (Exception problem) when (problem is InstanceRefusedException or IOException or OperationCanceledException or InvalidOperationException)
+        {
+            throw PlacementFault.Refused(problem.Message);
+        }
+    }
+
+    private static async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadInputAsync(IAsyncStreamReader<CommandRequest> requests, CommandVerifier verifier, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        while (await requests.MoveNext(cancellationToken))
+        {
+            if (verifier.Take(requests.Current.Document.Memory).Input is not { IsEmpty: false } input)
+                yield break;
+            yield return input.Memory;
+        }
+        throw PlacementFault.Refused("The input was cut short, so the command was killed.");
+    }
+}
