@@ -5,10 +5,12 @@ namespace Crux.Bench.Placement;
 /// <summary>Crux with its default settings.</summary>
 internal sealed class CruxScheduler(LabFlock flock) : IScheduler
 {
+    public string[] Flags { get; init; } = [];
+
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         foreach (var node in flock.Nodes)
-            node.Start();
+            node.Start(Flags);
         await flock.WhenWholeAsync(flock.Nodes, PlacementContest.Limit, cancellationToken);
         await CruxAsync(["flock", "seal", "--expect", $"{flock.Nodes.Count}", "--timeout", "60s"], cancellationToken);
         await CruxAsync(["lists"], cancellationToken);
@@ -35,7 +37,7 @@ internal sealed class CruxScheduler(LabFlock flock) : IScheduler
 
     public async Task<string> CruxAsync(string[] arguments, CancellationToken cancellationToken, int expected = 0)
     {
-        var crux = flock.Nodes[0].Crux([.. arguments, "--operator-key", flock.Lab.Directory.In("lab.operator")]);
+        var crux = flock.Lab.Start("crux", Programs.CruxCli, ["--socket", flock.Nodes[0].Socket, "--operator-key", flock.Lab.Directory.In("lab.operator"), .. arguments]);
         if (await crux.WaitForExitAsync(PlacementContest.Limit, cancellationToken) != expected)
             throw new InvalidOperationException(crux.Story);
         return crux.Out;
