@@ -55,6 +55,7 @@ internal sealed partial class CruxJson : JsonSerializerContext
         TypeInfoResolver = JsonTypeInfoResolver.Combine(
         [
             new CruxJson(),
+            new Begat.BegatJson(),
             new Overlay.OverlayJson(),
             new Placement.PlacementJson(),
             new Info.InfoJson(),
