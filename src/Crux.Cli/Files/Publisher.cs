@@ -88,7 +88,7 @@ internal static class Publisher
         }
     }
 
-    private static async Task<(EntryPoint, Upload)> PackAsync(
+    public static async Task<(EntryPoint, Upload)> PackAsync(
         string path, string keyPath, InstanceName instance, string? exec, string? function, ProgressLine progress, CancellationToken cancellationToken)
     {
         try

@@ -86,7 +86,8 @@ public static class MusterRules
             : $"{existing.Instance} is already published with {difference}, and a published instance never changes. Publish this under a new version, such as --as {NextAfter(existing.Instance)}.";
     }
 
-    private static string NextAfter(string instance)
+    /// <summary>The name of the version that follows an instance.</summary>
+    public static string NextAfter(string instance)
     {
         var stem = instance.TrimEnd("0123456789".ToCharArray());
         return uint.TryParse(instance.AsSpan(stem.Length), out var number) ? $"{stem}{number + 1L}" : $"{instance}.1";
