@@ -18,6 +18,9 @@ public interface IPeers
     /// </summary>
     CallInvoker Connect(Member member);
 
+    /// <summary>The same on a connection of its own, for a call that may stop reading and must not hold up others. The caller disposes it.</summary>
+    (CallInvoker Invoker, IDisposable Connection) OpenSeparate(Member member) => throw new NotSupportedException("These peers have no separate connections.");
+
     /// <summary>Opens a separate connection that speaks HTTP/1.1, for bulk data. The other node sends on it at low priority. The caller disposes it.</summary>
     Task<Stream> OpenBulkAsync(Member member, CancellationToken cancellationToken) => throw new NotSupportedException("These peers carry no bulk data.");
 

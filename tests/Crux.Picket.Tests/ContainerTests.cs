@@ -35,8 +35,9 @@ public sealed class ContainerTests
         Assert.Equal(pid, (await lab.ListAsync())[0].Pid);
         await lab.Picket.RenderAsync(spec.With(it => it.Files[0].Content = Text("two\n")), Cancel);
         await UntilAsync(async () => await lab.LogAsync("a", 1) == "two\n", "the signal");
-        await lab.Picket.ExecAsync("a", ["sh", "-c", "echo; exec tail -f /dev/null"], AsyncEnumerable.Empty<ReadOnlyMemory<byte>>(), Cancel).FirstAsync(Cancel);
-        await UntilAsync(async () => await lab.ShellAsync("a", "ps -o stat,args | grep '^[^Z].*tai[l]'") == "!1", "the abandoned command to end");
+        await foreach (var _ in lab.Picket.ExecAsync("a", ["sh", "-c", "sleep 777 & echo $! >/var/db/pid; echo; wait"], AsyncEnumerable.Empty<ReadOnlyMemory<byte>>(), Cancel).Take(1))
+            Assert.Equal("", await lab.ShellAsync("a", "test -e /proc/$(cat /var/db/pid)/cwd"));
+        await UntilAsync(async () => await lab.ShellAsync("a", "test -e /proc/$(cat /var/db/pid)/cwd") == "!1", "the abandoned command to end");
         Assert.Equal("exit code 7", (await lab.StopAsync("a")).LastExit);
         await UntilAsync(async () => !await lab.StoresAsync("hunter2"), "the environment to be removed");
 

@@ -35,6 +35,7 @@ public sealed class ResourceTests
         await lab.Picket.RemoveVolumeAsync(volume.Id, Cancel);
         Assert.Empty(lab.Picket.Volumes);
         Assert.False(Directory.Exists(volume.Path));
+        await lab.RefusesAsync("is missing", next);
     }
 
     [Fact]

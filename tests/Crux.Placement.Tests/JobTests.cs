@@ -61,6 +61,11 @@ public sealed class JobTests
         Assert.Equal(("n2", 1), (_flock.Where("job1"), Record.Runs.Count));
         _flock.Run(20);
         Assert.Equal(["", "it did not finish within its deadline"], Record.Runs.Select(run => run.Failure));
+
+        // Its share on disk still has the first run.
+        _flock.Nodes[0].PowerOn();
+        _flock.Run(10);
+        Assert.Equal(1, _flock.Nodes[0].StartRequests);
     }
 
     [Theory]

@@ -6,6 +6,8 @@ namespace Crux.Cli.Placement;
 /// <summary><c>crux exec</c>: runs a command inside an instance.</summary>
 internal static class ExecCommand
 {
+    private const string NoTerminal = "There is no -t, because a command gets no terminal. For a shell, use: crux exec -i NAME -- sh -i";
+
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var name = UnsetVariable.Refuse(new Argument<string>("NAME") { Description = "One instance as 'crux ps' shows it, or a service for its first: web1.2, web1" });
@@ -23,7 +25,10 @@ internal static class ExecCommand
         {
             var (run, parsed) = (client.Run, client.Run.Parsed);
             if (new[] { parsed.GetValue(name)!, parsed.GetValue(arguments)![0] }.FirstOrDefault(word => word.StartsWith('-')) is { } unknown)
-                throw new Failure(ExitCode.Usage, $"'{unknown}' is not an option of 'crux exec', and a command gets no terminal. For a shell, use: crux exec -i NAME -- sh -i");
+                throw new Failure(ExitCode.Usage, $"'{unknown}' is not an option of 'crux exec'. {NoTerminal}");
+            // The parser reads the usual "-it" as "-i" and a further word.
+            if (parsed.Tokens.Any(token => token.Value == "--") && parsed.Tokens.SkipWhile(token => token.Value != "--").Skip(1).Count() < parsed.GetValue(arguments)!.Length)
+                throw new Failure(ExitCode.Usage, $"Before the --, give only the name and the options of 'crux exec'. {NoTerminal}");
             var instance = await FindAsync(client, parsed.GetValue(name)!, parsed.GetValue(node) ?? "", stop);
             await using Stream output = terminal.OpenOutput(), error = terminal.OpenError();
             var running = SignedCall.RunAsync(

@@ -20,7 +20,7 @@ internal static class SignedCall
         var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
         using var call = new CommandDesk.CommandDeskClient(client.Node.Invoker).Run(cancellationToken: cancellationToken);
         // A write fails when the node has ended the call. The reason is in the replies.
-        await call.RequestStream.WriteAsync(new CommandRequest { NodeId = command.NodeId }, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await call.RequestStream.WriteAsync(new CommandRequest { NodeId = command.NodeId, WithInput = input != Stream.Null }, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Task? sending = null;
         await foreach (var reply in call.ResponseStream.ReadAllAsync(cancellationToken))
         {

@@ -100,6 +100,8 @@ internal static class UpdateVerbs
             throw new Failure(ExitCode.Refused, state.Unavailable);
         client.Run.Warn(state.Holding);
         var services = state.Services.Where(service => service.Rollout is not null).ToList();
-        return services.Count > 0 || name.Length == 0 ? services : throw new Failure(ExitCode.No, $"No applied list runs '{name}'. 'crux lists' shows what they run.");
+        return services.Count > 0 || name.Length == 0 ? services : throw new Failure(ExitCode.No, state.Services is [{ Job: not null }]
+            ? $"{name} is a job, which has no rollout. See 'crux jobs {name}'."
+            : $"No applied list runs '{name}'. 'crux lists' shows what they run.");
     }
 }

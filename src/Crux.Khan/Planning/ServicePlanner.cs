@@ -28,7 +28,7 @@ internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvalua
             Restrict($"on {service.On.Text}", sets.Evaluate(service.On));
         foreach (var set in service.Where)
             Restrict($"where {set.Text}", sets.Evaluate(set));
-        foreach (var set in service.Needs)
+        foreach (var set in service.Needs.Where(set => new BitArray(sets.Evaluate(set)).Not().And(_allowed).HasAnySet()))
             Restrict(set.Text, sets.Evaluate(set));
         present = _bound.Values.Select(it => it.Slot).Where(slot => nodes.Has(slot.Node)).Concat(present.Where(slot => !_bound.ContainsKey(slot.Index)));
         var allowed = SetEvaluator.SizeOf(_allowed);

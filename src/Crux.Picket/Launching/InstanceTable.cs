@@ -68,6 +68,9 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
         using var volumes = owner is null ? null : _volumeOwners.Enter(owner);
         if (owner is not null && UsersOf(owner).FirstOrDefault() is { } other)
             throw new InstanceRefusedException($"{other.Id} still uses the volumes of {owner}.");
+        // After a reboot, its disk may not be mounted.
+        if (previous?.Spec.Volumes.Select(volume => site.Volumes.PathOf(VolumeId.Of(previous.Spec, volume))).FirstOrDefault(path => !Directory.Exists(path)) is { } missing)
+            throw new InstanceRefusedException($"Its volume {missing} is missing. Mount or restore it, or see 'crux volume ls'.");
         if (previous is not null && !CanContinue(previous, spec))
         {
             Forget(previous);
@@ -108,7 +111,9 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     /// <summary>Removes the stopped instances beyond <see cref="MaxStopped"/>.</summary>
     public void Trim()
     {
-        foreach (var old in All.Where(it => it.View.State.Phase == InstancePhase.Stopped).OrderByDescending(it => it.View.State.StoppedUnixMs).Skip(MaxStopped))
+        var stopped = All.Where(it => it.View.State.Phase == InstancePhase.Stopped).OrderByDescending(it => it.View.State.StoppedUnixMs).ToList();
+        // Each service's newest comes first, so that a frequent job does not push out the log of a nightly one.
+        foreach (var old in stopped.DistinctBy(it => InstanceName.Parse(it.Spec.Instance).Api).Union(stopped).Skip(MaxStopped))
         {
             using var held = _ids.TryEnter(old.Spec.Id);
             if (held is not null && Find(old.Spec.Id) == old)
@@ -166,8 +171,8 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
             var instance = new Instance(site, stored, folder, state, changed);
             instance.Begin();
             _instances[call.Spec.Id] = instance;
-            if (call.Spec.Volumes.Count > 0)
-                site.Volumes.Refresh();
+            foreach (var volume in call.Spec.Volumes)
+                site.Volumes.Confirm(VolumeId.Of(call.Spec, volume));
         }
         catch
         {

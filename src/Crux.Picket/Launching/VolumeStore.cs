@@ -12,6 +12,7 @@ internal sealed class VolumeStore(string root)
     private const string UserFile = ".uid-v1";
 
     private readonly Lock _gate = new();
+    private readonly HashSet<VolumeId> _unconfirmed = [];
     private List<VolumeStatus>? _listed;
 
     // Its own, because the volumes may be on another file system.
@@ -22,7 +23,7 @@ internal sealed class VolumeStore(string root)
         get
         {
             lock (_gate)
-                return _listed ??= [.. Owners.SelectMany(ListOf).Where(volume => VolumeId.TryParse(volume.Id, out _)).OrderBy(volume => volume.Id, StringComparer.Ordinal)];
+                return _listed ??= [.. Owners.SelectMany(ListOf).Where(volume => VolumeId.TryParse(volume.Id, out var id) && !_unconfirmed.Contains(id)).OrderBy(volume => volume.Id, StringComparer.Ordinal)];
         }
     }
 
@@ -48,17 +49,22 @@ internal sealed class VolumeStore(string root)
             return false;
         var fresh = Directory.CreateDirectory(Path.Combine(parent, ".new"), Modes.Private).FullName;
         prepare(fresh);
+        lock (_gate)
+            _unconfirmed.Add(id);
         Directory.Move(fresh, PathOf(id));
         Libc.Flush(parent);
         Libc.Flush(root);
         return true;
     }
 
-    /// <summary>Makes <see cref="All"/> show the new volumes. Call it once their instance has started: a failed start removes them again.</summary>
-    public void Refresh()
+    /// <summary>Makes <see cref="All"/> show a volume. Call it once its instance has started: a failed start removes a new volume again.</summary>
+    public void Confirm(VolumeId id)
     {
         lock (_gate)
+        {
+            _unconfirmed.Remove(id);
             _listed = null;
+        }
     }
 
     public void Remove(VolumeId id)
@@ -69,7 +75,7 @@ internal sealed class VolumeStore(string root)
         lock (_gate)
         {
             Trash.Add(removed);
-            _listed = null;
+            Confirm(id);
         }
         Libc.Flush(Path.GetDirectoryName(removed)!);
     }

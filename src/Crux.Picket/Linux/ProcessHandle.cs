@@ -1,4 +1,3 @@
-using System.Globalization;
 using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Picket.Linux;
@@ -56,10 +55,9 @@ internal sealed unsafe class ProcessHandle : IDisposable
     /// <summary>Kills the process group of a child that has not been reaped, and those of its children: crun starts a command in a new session.</summary>
     public void KillGroups()
     {
-        var children = $"/proc/{Pid}/task/{Pid}/children";
         Signal(SigStop);
-        foreach (var child in File.Exists(children) ? File.ReadAllText(children).Split(' ', StringSplitOptions.RemoveEmptyEntries) : [])
-            Libc.Kill(-int.Parse(child, CultureInfo.InvariantCulture), Libc.SigKill);
+        foreach (var child in WaitForExit(TimeSpan.Zero) ? [] : ProcessStat.Find((_, stat) => stat.Parent == Pid))
+            Libc.Kill(ProcessStat.Of(child) is { Group: > 1 } stat ? -stat.Group : child, Libc.SigKill);
         Libc.Kill(-Pid, Libc.SigKill);
     }
 

@@ -4,7 +4,7 @@ using Crux.Node.Systems;
 namespace Crux.Picket.Linux;
 
 /// <summary>The fields of <c>/proc/PID/stat</c> that identify a process and tell how it ended.</summary>
-internal sealed record ProcessStat(bool IsZombie, int Session, ulong StartTicks, int WaitStatus)
+internal sealed record ProcessStat(bool IsZombie, int Parent, int Group, int Session, ulong StartTicks, int WaitStatus)
 {
     /// <summary>Changes at each boot of the machine.</summary>
     public static string BootId { get; } = File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
@@ -19,6 +19,8 @@ internal sealed record ProcessStat(bool IsZombie, int Session, ulong StartTicks,
             var fields = text[(text.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
             return fields.Length < 50 ? null : new(
                 fields[0] is "Z" or "X" && fields[17] is "0" or "1",
+                int.Parse(fields[1], CultureInfo.InvariantCulture),
+                int.Parse(fields[2], CultureInfo.InvariantCulture),
                 int.Parse(fields[3], CultureInfo.InvariantCulture),
                 ulong.Parse(fields[19], CultureInfo.InvariantCulture),
                 int.Parse(fields[49], CultureInfo.InvariantCulture));

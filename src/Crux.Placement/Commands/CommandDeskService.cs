@@ -7,6 +7,11 @@ namespace Crux.Placement.Commands;
 /// <summary>Relays <c>crux exec</c> and <c>crux volume rm</c> to their node.</summary>
 internal sealed class CommandDeskService(NodeContext node) : CommandDesk.CommandDeskBase
 {
+    /// <summary>A further one is refused. Each has its own connection, because unread input would block the node's other calls, and a node accepts only a few connections from another.</summary>
+    private const int MaxWithInput = 4;
+
+    private int _withInput;
+
     public override async Task Run(IAsyncStreamReader<CommandRequest> requestStream, IServerStreamWriter<CommandReply> responseStream, ServerCallContext context)
     {
         if (!await requestStream.MoveNext(context.CancellationToken) || requestStream.Current.NodeId.Length != NodeId.SizeBytes)
@@ -36,9 +41,14 @@ internal sealed class CommandDeskService(NodeContext node) : CommandDesk.Command
 
     private async Task RelayAsync(Member target, IAsyncStreamReader<CommandRequest> requests, IServerStreamWriter<CommandReply> replies, CancellationToken cancellationToken)
     {
+        var places = requests.Current.WithInput ? 1 : 0;
         try
         {
-            using var call = new CommandPeers.CommandPeersClient(node.Peers.Connect(target)).Run(cancellationToken: cancellationToken);
+            if (Interlocked.Add(ref _withInput, places) > MaxWithInput && places > 0)
+                throw PlacementFault.Refused($"This node already relays {MaxWithInput} commands with input. End one, or ask {target.Name} itself with --host.");
+            var separate = places > 0 ? node.Peers.OpenSeparate(target) : default;
+            using var connection = separate.Connection;
+            using var call = new CommandPeers.CommandPeersClient(separate.Invoker ?? node.Peers.Connect(target)).Run(cancellationToken: cancellationToken);
             await Loops.UntilFirstEndsAsync(cancellationToken, token => CopyAsync(call.ResponseStream, replies, token), async token =>
             {
                 // A write fails when the command has ended; the replies tell how.
@@ -49,6 +59,10 @@ internal sealed class CommandDeskService(NodeContext node) : CommandDesk.Command
         catch (Exception problem) when (PlacementFault.IsOfNetwork(problem))
         {
             throw PlacementFault.Refused(problem is RpcException { Status.DebugException: null } refused ? refused.Status.Detail : $"The connection to {target.Name} failed. See 'crux doctor {target.Name}'.");
+        }
+        finally
+        {
+            Interlocked.Add(ref _withInput, -places);
         }
     }
 }

@@ -19,6 +19,9 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
     private readonly Dictionary<string, Attempt> _starts = [];
     private readonly Dictionary<string, Instant> _stops = [];
 
+    // A job in the share from disk may have finished on another node since, so it waits for proctor's next share.
+    private readonly DeanShare? _fromDisk = share;
+
     public DeanShare? Share { get; set; } = share;
 
     /// <summary>Picket's newest list.</summary>
@@ -73,6 +76,7 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
         var starts = wanted.Values
             .Where(instance => !live.ContainsKey(instance.Spec.Id) && (!_starts.TryGetValue(instance.Spec.Id, out var attempt) || attempt.RetryAt <= now))
             .Where(instance => !instance.Spec.Ports.Any(port => heldPorts.Contains(port.Number)) && FindUnmet(instance) is null)
+            .Where(instance => !instance.Spec.Job || !ReferenceEquals(Share, _fromDisk))
             .Where(instance => instance.Spec.Volumes.Count == 0 || !leaving.Exists(status => status.Index == instance.Spec.Index && InstanceStates.ApiOf(status.Instance) == instance.Assignment?.Service))
             .Select(instance => instance.Spec).ToList();
         foreach (var spec in starts)
@@ -109,7 +113,8 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
         }
         reports.AddRange((Share?.Refused ?? []).Select(it => new InstanceReport { Status = new InstanceStatus { Id = it.Assignment.Id, Instance = it.Assignment.Service }, Refusal = it.Reason }));
         var others = statuses.Values.ToLookup(status => status.Phase == InstancePhase.Stopped);
-        reports.AddRange(others[false].Concat(others[true].OrderByDescending(status => status.StartedUnixMs).Take(MaxStoppedReported))
+        var stopped = others[true].OrderByDescending(status => status.StartedUnixMs).ToList();
+        reports.AddRange(others[false].Concat(stopped.DistinctBy(status => InstanceStates.ApiOf(status.Instance)).UnionBy(stopped, status => status.Id).Take(MaxStoppedReported))
             .Select(status => new InstanceReport { Status = status, Started = true, Local = LocalList.Owns(status.Id) }));
         return reports;
     }

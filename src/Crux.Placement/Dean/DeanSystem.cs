@@ -35,7 +35,7 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
         return system;
     }
 
-    public void AddServices(IServiceCollection services) => services.AddSingleton(this);
+    public void AddServices(IServiceCollection services) => services.AddSingleton(this).AddSingleton<CommandDeskService>();
 
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<CommandDeskService>();
 

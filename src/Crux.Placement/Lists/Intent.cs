@@ -88,9 +88,20 @@ internal sealed record Intent
         var known = Services.Select(service => service.Name).ToHashSet();
         return
             from service in Services
-            from other in service.Statement.PlacedAfter().Union(service.Statement.After.Select(it => it.Service))
+            from other in service.Statement.PlacedAfter().Union(service.Statement.After.Select(it => it.Service)).Union(service.Called)
             where !known.Contains(other)
             select $"'{service.Name}' of the list '{service.List}' depends on '{other}', which no list runs.";
+    }
+
+    /// <summary>One warning for each port of <c>uses</c> that another service has as a fixed port.</summary>
+    public IEnumerable<string> FindPortClashes()
+    {
+        var owners = Services.SelectMany(service => service.Statement.Program.FixedPorts.Select(port => (port, service.Name))).ToLookup(it => it.port, it => it.Name);
+        return
+            from service in Services
+            from use in service.Statement.Program.Uses
+            from owner in owners[use.Address.Port].Take(1)
+            select $"'{service.Name}' uses {use.Address}, and '{owner}' has that port too. On a common node one of them may fail; give 'uses' another port.";
     }
 
     private Intent With(string key, byte[]? value, long revision)

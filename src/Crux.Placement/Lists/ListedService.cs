@@ -83,6 +83,9 @@ internal sealed record ListedService
     /// <summary>The files of an image that the list names itself. They have no muster record that would keep or release them.</summary>
     public IEnumerable<Checksum> OwnFiles => Statement.Program.Image is { Length: > 0 } ? Checksums.Where(sum => Checksum.TryParse(sum, out _, out _)).Select(Checksum.Parse) : [];
 
+    /// <summary>The services that it uses or lists.</summary>
+    public IEnumerable<string> Called => _spec.Uses.Select(use => use.Service).Concat(_spec.Listed).Select(name => Selector.TryParse(name, out var selector, out _) ? selector.Api : name);
+
     /// <summary>The services whose changed addresses replace its instances.</summary>
     public IEnumerable<string> ReplacedAfter => _spec.HasChangeSignal || IsJob ? [] : _spec.Listed.Select(name => Selector.Parse(name).Api);
 

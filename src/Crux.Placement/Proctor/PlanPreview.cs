@@ -44,7 +44,7 @@ internal sealed class PlanPreview
         var plans = Planner.Plan(_input with { Nodes = [.. _input.Nodes.Where(node => !lostIds.Contains(node.Id))] }).ToDictionary(plan => plan.Service.Name);
         var (before, after) = (_before.ToDictionary(it => it.Name), _after.ToDictionary(it => it.Name));
         var names = _input.Nodes.ToDictionary(node => node.Id, node => node.Name);
-        var reply = new PreviewReply { Nodes = (uint)(_input.Nodes.Count - lost.Count), LostNodes = { lost.Select(node => node.Name).Order(StringComparer.Ordinal) }, Warnings = { _intent.FindDanglingNames() } };
+        var reply = new PreviewReply { Nodes = (uint)(_input.Nodes.Count - lost.Count), LostNodes = { lost.Select(node => node.Name).Order(StringComparer.Ordinal) }, Warnings = { _intent.FindDanglingNames(), _intent.FindPortClashes() } };
         foreach (var name in before.Keys.Union(after.Keys).Order(StringComparer.Ordinal))
         {
             var (service, plan) = (after.GetValueOrDefault(name), plans.GetValueOrDefault(name));
@@ -65,6 +65,8 @@ internal sealed class PlanPreview
             if (service is { IsJob: false } && before.TryGetValue(name, out var old) && old.Digest != service.Digest && Fit.FindProblem(service, plan!, _input.Nodes, _instances[name]) is { } misfit)
                 reply.Warnings.Add($"The change of {name} would be refused: {misfit}.");
             var isAsked = _request.List is null || service?.List == _request.List.Name;
+            if (isAsked && plan is { Wanted: 0, Service.Max: > 0 })
+                reply.Warnings.AddRange(plan.Rules.Where(rule => rule.Removed > 0 && plan.Service.Needs.Any(need => need.Text == rule.Rule)).Select(rule => $"{name} would run nowhere: {rule.Rule}."));
             if (steps.Count > 0 || !change.Before.Equals(change.After) || (change.Unplaced > 0 && isAsked))
                 reply.Services.Add(change);
         }
