@@ -22,6 +22,7 @@ internal static class ContainerStarts
         var options = new CruxNodeOptions
         {
             Flock = "alone",
+            Bloc = "bench",
             FlockFile = flock.Nodes[0].FlockFile,
             Address = Address,
             Ranges = ["127.92.0.0/30"],
