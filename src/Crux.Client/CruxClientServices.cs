@@ -50,6 +50,7 @@ public static class CruxClientServices
             .ValidateDataAnnotations()
             .ValidateOnStart();
         services.TryAddSingleton<Routes>();
+        Logging.LogLevelDriver.AddTo(services, name);
         Route RouteOf(IServiceProvider provider) =>
             provider.GetRequiredService<Routes>().Get(name, parsed, provider.GetRequiredService<IOptionsMonitor<CruxClientOptions>>().Get(name));
         var builder = services.AddGrpcClient<TClient>(name, options => options.Address = CruxChannel.Address)

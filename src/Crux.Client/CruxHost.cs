@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Runtime.InteropServices;
 using Crux.Client.Connect;
 using Crux.Client.Hosting;
+using Crux.Client.Logging;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 
@@ -20,13 +21,17 @@ public static class CruxHost
     /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">A setting is out of its range.</exception>
     public static async Task RunAsync(CruxServiceMethod service, string[] args)
     {
-        using var logging = LoggingOf(args);
-        await RunAsync(service, args, logging, CancellationToken.None);
+        var levels = new LiveLogLevels();
+        using var logging = LoggingOf(args, levels);
+        await RunAsync(service, args, logging, levels, CancellationToken.None);
     }
 
     /// <summary>The same, with a logger of the caller's and a token that asks the service to quit.</summary>
     /// <param name="service">A method with <see cref="CruxServiceAttribute"/>.</param>
-    public static async Task RunAsync(CruxServiceMethod service, string[] args, ILoggerFactory logging, CancellationToken cancellationToken)
+    public static Task RunAsync(CruxServiceMethod service, string[] args, ILoggerFactory logging, CancellationToken cancellationToken) =>
+        RunAsync(service, args, logging, levels: null, cancellationToken);
+
+    private static async Task RunAsync(CruxServiceMethod service, string[] args, ILoggerFactory logging, LiveLogLevels? levels, CancellationToken cancellationToken)
     {
         var attribute = service.Method.GetCustomAttribute<CruxServiceAttribute>()
             ?? throw new ArgumentException($"{service.Method.Name} has no [CruxService(\"api_version\")]: say which instance it implements.", nameof(service));
@@ -44,12 +49,23 @@ public static class CruxHost
         using var terminated = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => Ask(signal, quit));
         using var interrupted = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => Ask(signal, quit));
         await using var network = new ServiceNetwork(instance, options, clientOptions, lease.Process, logging, quit);
-        await network.RunAsync(service);
+        using var ended = new CancellationTokenSource();
+        var following = levels?.FollowAsync(options.Socket, [instance.ToString()], ended.Token) ?? Task.CompletedTask;
+        try
+        {
+            await network.RunAsync(service);
+        }
+        finally
+        {
+            await ended.CancelAsync();
+            await following;
+        }
     }
 
     /// <summary>Logs to the console, as section <c>Logging</c> says.</summary>
-    internal static ILoggerFactory LoggingOf(string[] args) => LoggerFactory.Create(builder =>
+    internal static ILoggerFactory LoggingOf(string[] args, LiveLogLevels? levels = null) => LoggerFactory.Create(builder =>
     {
+        levels?.AddTo(builder.Services);
         var section = ConfigurationOf(args).GetSection("Logging");
         // ASP.NET Core logs four lines for each call at the level Information.
         if (string.IsNullOrEmpty(section["LogLevel:Default"]) && string.IsNullOrEmpty(section["LogLevel:Microsoft"]))

@@ -60,6 +60,7 @@ public static class CruxServiceHosting
         // Whom it calls knows it as what it serves: that is the name that an operator's rules use.
         services.PostConfigureAll<CruxClientOptions>(options => options.ClientName ??= first.ToString());
         ServicePipeline.AddServices(services);
+        Logging.LogLevelDriver.AddTo(services, clientOptions: null);
         // Or what the application maps itself would answer for everything that comes after it, and that is Crux's services.
         services.AddGrpc(options => options.IgnoreUnknownServices = true);
         services.AddOptions<GrpcServiceOptions>().PostConfigure<IOptions<CruxServiceOptions>>((grpc, options) =>

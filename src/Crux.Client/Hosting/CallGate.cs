@@ -96,6 +96,7 @@ internal sealed class CallGate
         var verdict = call.Method.By(call.Peer.RulesOf(now.Table));
         if (verdict.IsNews)
             return Note(call, now.Party, verdict);
+        _reports.Add(call.Peer.Party, now.Party, call.Method.Path, verdict);
         if (call.Method.IsGuarded)
             context.Items[AllowedByRule] = AllowedByRule;
         return verdict;

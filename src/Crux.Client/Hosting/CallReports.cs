@@ -5,7 +5,7 @@ using Grpc.Core;
 
 namespace Crux.Client.Hosting;
 
-/// <summary>Counts the calls that no rule allowed, and tells the node of them now and then. Thread-safe.</summary>
+/// <summary>Counts calls by what the rules decided, and tells the node of them now and then. Thread-safe.</summary>
 internal sealed class CallReports(ReeveLink link, ServiceReporter reporter)
 {
     /// <summary>Kinds of calls counted between two reports; of more it is only known that there were some.</summary>
@@ -17,20 +17,21 @@ internal sealed class CallReports(ReeveLink link, ServiceReporter reporter)
     /// <summary>A node keeps no more of a path, and takes no report of a thousand whole ones.</summary>
     private const int MaxPathLength = 256;
 
-    private readonly ConcurrentDictionary<Kind, Counter> _counts = new();
+    private readonly ConcurrentDictionary<Kind, Counter> _counts = new(), _allowed = new();
     private readonly ConcurrentDictionary<Kind, bool> _told = new();
 
     public void Add(TrustParty caller, TrustParty target, string path, TrustVerdict verdict)
     {
         var kind = new Kind(caller, target, path.Length > MaxPathLength ? path[..MaxPathLength] : path, verdict.Ground == TrustGround.Denied, verdict.IsPermitted);
-        if (!_counts.TryGetValue(kind, out var counter))
+        var counts = verdict.IsNews ? _counts : _allowed;
+        if (!counts.TryGetValue(kind, out var counter))
         {
-            if (_counts.Count >= MaxKinds)
+            if (counts.Count >= MaxKinds)
                 return;
-            counter = _counts.GetOrAdd(kind, _ => new Counter());
+            counter = counts.GetOrAdd(kind, _ => new Counter());
         }
         counter.Add();
-        if ((!kind.Passed || verdict.Mode == TrustMode.Warn) && _told.Count < MaxKinds && _told.TryAdd(kind, true))
+        if (verdict.IsNews && (!kind.Passed || verdict.Mode == TrustMode.Warn) && _told.Count < MaxKinds && _told.TryAdd(kind, true))
             Tell(kind);
     }
 
@@ -51,14 +52,9 @@ internal sealed class CallReports(ReeveLink link, ServiceReporter reporter)
 
     private async Task SendAsync(CancellationToken stop)
     {
-        if (_counts.IsEmpty)
+        if (_counts.IsEmpty && _allowed.IsEmpty)
             return;
-        var request = new ReportCallsRequest();
-        foreach (var (kind, _) in _counts)
-        {
-            if (_counts.TryRemove(kind, out var counter))
-                request.Calls.Add(ToProto(kind, counter.Value));
-        }
+        var request = new ReportCallsRequest { Calls = { Take(_counts) }, Allowed = { Take(_allowed) } };
         try
         {
             await link.Rules.ReportAsync(request, deadline: DateTime.UtcNow + (5 * Period), cancellationToken: stop);
@@ -75,6 +71,15 @@ internal sealed class CallReports(ReeveLink link, ServiceReporter reporter)
             reporter.CallUnexpected(kind.Caller, kind.Path, kind.Target);
         else
             reporter.CallRefused(kind.Caller, kind.Path, kind.Target);
+    }
+
+    private static IEnumerable<CallKind> Take(ConcurrentDictionary<Kind, Counter> counts)
+    {
+        foreach (var (kind, _) in counts.Take(MaxKinds))
+        {
+            if (counts.TryRemove(kind, out var counter))
+                yield return ToProto(kind, counter.Value);
+        }
     }
 
     private static CallKind ToProto(Kind kind, long count) => new()

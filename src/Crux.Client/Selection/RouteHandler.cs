@@ -70,7 +70,8 @@ internal sealed class RouteHandler(Route route) : HttpMessageHandler
             activity.SetTag("crux.instance", endpoint.Offering.Instance);
             activity.SetTag("crux.net_id", endpoint.Offering.NetId);
             activity.SetTag("crux.attempt", note.Attempts);
-            activity.SetTag("rpc.method", request.RequestUri?.AbsolutePath);
+            activity.SetTag("rpc.method", request.RequestUri?.AbsolutePath.TrimStart('/'));
+            activity.SetTag("rpc.system.name", "grpc");
         }
         try
         {

@@ -37,6 +37,8 @@ internal sealed class ConnectionGate(NodeContext node, StatusBoard board)
             throw new IOException("It has stopped, or has no 'port' line.");
         var (caller, target, rules) = (new TrustParty(node.Facts.Group, request.Caller), new TrustParty(node.Facts.Group, request.Instance), node.Rules.Current);
         var (verdict, problem) = Judge(rules, from, caller, target);
+        if (!verdict.IsNews && problem is null)
+            node.Calls.Allowed.Add(caller, target, Method, denied: false, passed: true, 1);
         if (verdict.IsNews && node.Calls.Add(caller, target, Method, verdict.Ground == TrustGround.Denied, problem is null, 1) && problem is not null)
             node.Events.Publish("alarm", problem);
         if (problem is not null)

@@ -15,9 +15,9 @@ internal sealed partial class HealthminderReporter : IDisposable
     public HealthminderReporter(ILoggerFactory loggers, Func<int> subjects, Func<int> changes)
     {
         _logger = loggers.CreateLogger(Name);
-        _meter.CreateObservableGauge("crux.healthminder.subjects", subjects, description: "Services on record, each counted on each of its nodes.");
-        _meter.CreateObservableGauge("crux.healthminder.changes", changes, description: "Changes kept of all of them.");
-        _meter.CreateObservableCounter("crux.healthminder.unrecorded", () => Volatile.Read(ref _unrecorded), description: "Records that found no room.");
+        _meter.CreateObservableGauge("crux.healthminder.subjects", subjects, "{service}", "Services on record, each counted on each of its nodes.");
+        _meter.CreateObservableGauge("crux.healthminder.changes", changes, "{change}", "Changes kept of all of them.");
+        _meter.CreateObservableCounter("crux.healthminder.unrecorded", () => Volatile.Read(ref _unrecorded), "{record}", "Records that found no room.");
     }
 
     public void Leads(int subjects) => LogLeads(subjects);

@@ -17,10 +17,10 @@ internal sealed partial class HeartbeaterReporter : IDisposable
     public HeartbeaterReporter(ILoggerFactory loggers, Func<int> count)
     {
         _logger = loggers.CreateLogger(Name);
-        _beats = _meter.CreateCounter<long>("crux.health.beats", description: "Beat messages taken.");
-        _refusals = _meter.CreateCounter<long>("crux.health.refusals", description: "Points refused.");
-        _verdicts = _meter.CreateCounter<long>("crux.health.verdicts", description: "Verdicts, by kind.");
-        _meter.CreateObservableGauge("crux.health.points", count, description: "Points alive on this node.");
+        _beats = _meter.CreateCounter<long>("crux.health.beats", "{beat}", "Beat messages taken.");
+        _refusals = _meter.CreateCounter<long>("crux.health.refusals", "{point}", "Points refused.");
+        _verdicts = _meter.CreateCounter<long>("crux.health.verdicts", "{verdict}", "Verdicts, by kind.");
+        _meter.CreateObservableGauge("crux.health.points", count, "{point}", "Points alive on this node.");
     }
 
     public static ActivitySource Activities { get; } = new(Name);

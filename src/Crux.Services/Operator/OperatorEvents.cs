@@ -19,13 +19,16 @@ public sealed class OperatorEvents(TimeProvider time)
     /// <summary>Tells everybody who watches.</summary>
     /// <param name="kind">One of <c>member</c>, <c>leader</c>, <c>service</c>, <c>steward</c>, <c>boot</c>, <c>alarm</c>, <c>log</c>, <c>order</c>.</param>
     /// <param name="text">The whole story in one sentence.</param>
-    public void Publish(string kind, string text)
+    public void Publish(string kind, string text) => Publish(kind, text, "");
+
+    /// <summary>The same for an event about one instance.</summary>
+    public void Publish(string kind, string text, string instance)
     {
         lock (_gate)
         {
             if (_watchers.Count == 0)
                 return;
-            var happened = new Event { UnixMs = time.GetUtcNow().ToUnixTimeMilliseconds(), Kind = kind, Text = text };
+            var happened = new Event { UnixMs = time.GetUtcNow().ToUnixTimeMilliseconds(), Kind = kind, Text = text, Instance = instance };
             foreach (var watcher in _watchers)
                 watcher.Post(happened);
         }

@@ -21,7 +21,7 @@ internal sealed class RegistryChronicle(HeartbeaterDriver? heartbeater, ReeveDri
             {
                 var subscription = await heartbeater!.SubscribeAsync(stopping);
                 await foreach (var verdict in subscription.Following.ReadAllAsync(stopping))
-                    events.Publish("service", Sentence(verdict));
+                    events.Publish("service", Sentence(verdict), verdict.Entry.Instance.ToString());
                 goesOn = false;
             }
             catch (FellBehindException)

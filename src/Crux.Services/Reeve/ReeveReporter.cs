@@ -17,14 +17,14 @@ internal sealed partial class ReeveReporter : IDisposable
     public ReeveReporter(ILoggerFactory loggers, Func<ReeveState> state)
     {
         _logger = loggers.CreateLogger(Name);
-        _slowLookups = _meter.CreateCounter<long>("crux.reeve.lookups.first", description: "Look-ups of a selector that nobody followed yet.");
-        _watches = _meter.CreateCounter<long>("crux.reeve.watches", description: "Watches opened.");
-        _attaches = _meter.CreateCounter<long>("crux.reeve.attaches", description: "Streams opened to a steward.");
-        _refused = _meter.CreateCounter<long>("crux.reeve.refused_pushes", description: "Pushes of a deposed steward, refused.");
-        _overflowed = _meter.CreateCounter<long>("crux.reeve.overflowed", description: "Pushed entries that found the cache full.");
-        _enrolled = _meter.CreateCounter<long>("crux.reeve.enrolled", description: "Keys of processes signed.");
-        _meter.CreateObservableGauge("crux.reeve.entries.own", () => state().OwnEntries, description: "Points alive on this node.");
-        _meter.CreateObservableGauge("crux.reeve.entries.known", () => state().KnownEntries, description: "Entries in the cache.");
+        _slowLookups = _meter.CreateCounter<long>("crux.reeve.lookups.first", "{lookup}", "Look-ups of a selector that nobody followed yet.");
+        _watches = _meter.CreateCounter<long>("crux.reeve.watches", "{watch}", "Watches opened.");
+        _attaches = _meter.CreateCounter<long>("crux.reeve.attaches", "{stream}", "Streams opened to a steward.");
+        _refused = _meter.CreateCounter<long>("crux.reeve.refused_pushes", "{push}", "Pushes of a deposed steward, refused.");
+        _overflowed = _meter.CreateCounter<long>("crux.reeve.overflowed", "{entry}", "Pushed entries that found the cache full.");
+        _enrolled = _meter.CreateCounter<long>("crux.reeve.enrolled", "{key}", "Keys of processes signed.");
+        _meter.CreateObservableGauge("crux.reeve.entries.own", () => state().OwnEntries, "{entry}", "Points alive on this node.");
+        _meter.CreateObservableGauge("crux.reeve.entries.known", () => state().KnownEntries, "{entry}", "Entries in the cache.");
         _meter.CreateObservableGauge("crux.reeve.steward", () => (int)state().Steward, description: "1 absent, 2 rebuilding, 3 ready.");
     }
 

@@ -17,12 +17,12 @@ internal sealed partial class StewardReporter : IDisposable
     public StewardReporter(ILoggerFactory loggers, Func<StewardStatus> status)
     {
         _logger = loggers.CreateLogger(Name);
-        _attended = _meter.CreateCounter<long>("crux.steward.attended", description: "Streams that reeves opened.");
-        _resyncs = _meter.CreateCounter<long>("crux.steward.resyncs", description: "Reeves asked for a snapshot.");
-        _pushes = _meter.CreateCounter<long>("crux.steward.pushes", description: "Pushes, counted per stream.");
-        _ended = _meter.CreateCounter<long>("crux.steward.ended", description: "Streams that the steward ended.");
-        _meter.CreateObservableGauge("crux.steward.entries", () => status().Entries, description: "Entries held.");
-        _meter.CreateObservableGauge("crux.steward.heard", () => status().Heard, description: "Nodes heard.");
+        _attended = _meter.CreateCounter<long>("crux.steward.attended", "{stream}", "Streams that reeves opened.");
+        _resyncs = _meter.CreateCounter<long>("crux.steward.resyncs", "{request}", "Reeves asked for a snapshot.");
+        _pushes = _meter.CreateCounter<long>("crux.steward.pushes", "{push}", "Pushes, counted per stream.");
+        _ended = _meter.CreateCounter<long>("crux.steward.ended", "{stream}", "Streams that the steward ended.");
+        _meter.CreateObservableGauge("crux.steward.entries", () => status().Entries, "{entry}", "Entries held.");
+        _meter.CreateObservableGauge("crux.steward.heard", () => status().Heard, "{node}", "Nodes heard.");
     }
 
     public static ActivitySource Activities { get; } = new(Name);

@@ -14,6 +14,9 @@ public sealed class CallLog(TimeProvider time)
     private readonly Dictionary<(TrustParty Caller, TrustParty Target, string Path, bool Denied, bool Passed), SeenCalls> _seen = [];
     private readonly SortedDictionary<TrustParty, IReadOnlyList<string>> _expected = [];
 
+    /// <summary>The calls that a rule allowed. They have their own limit, so they never displace the others.</summary>
+    public CallLog Allowed => LazyInitializer.EnsureInitialized(ref field, () => new CallLog(time));
+
     /// <summary>What was seen, the newest first.</summary>
     public IReadOnlyList<SeenCalls> Seen
     {

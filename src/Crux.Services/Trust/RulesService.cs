@@ -55,10 +55,10 @@ internal sealed class RulesService(RuleBoard board, CallLog log, IGroupView view
 
     public override Task<ReportCallsReply> Report(ReportCallsRequest request, ServerCallContext context)
     {
-        if (request.Calls.Count > MaxReported)
+        if (Math.Max(request.Calls.Count, request.Allowed.Count) > MaxReported)
             throw RpcFault.Exhausted($"A report has at most {MaxReported} kinds of calls.");
         var mine = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var call in request.Calls)
+        foreach (var (call, table) in request.Calls.Select(call => (call, log)).Concat(request.Allowed.Select(call => (call, log.Allowed))))
         {
             if (!RuleShape.TryRead(call, out var caller, out var target))
                 throw RpcFault.Invalid("A call needs a caller and a target.");
@@ -66,7 +66,7 @@ internal sealed class RulesService(RuleBoard board, CallLog log, IGroupView view
             if (mine.Add(target.Name) && names.FindProblem(context, target.Name) is { } foreign)
                 throw RpcFault.Denied(foreign);
             var path = RuleShape.PathOf(call);
-            var isNew = log.Add(caller, target, path, call.Denied, call.Passed, call.Count);
+            var isNew = table.Add(caller, target, path, call.Denied, call.Passed, call.Count);
             if (isNew && !call.Passed)
                 events.Publish("alarm", $"{caller} may not call {target} with {path}: {(call.Denied ? "a rule denies it" : "no rule allows it")}. See 'crux trust why {caller} {target} {path.TrimStart('/')}'.");
         }
