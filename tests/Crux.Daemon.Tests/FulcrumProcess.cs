@@ -26,6 +26,9 @@ internal sealed class FulcrumProcess : IAsyncDisposable
         }
     }
 
+    /// <summary>Its memory map, which names the libraries that it has loaded.</summary>
+    public string Maps => File.ReadAllText($"/proc/{_process.Id}/maps");
+
     /// <summary>How many sockets it has open.</summary>
     public int Sockets => new DirectoryInfo($"/proc/{_process.Id}/fd").EnumerateFileSystemInfos().Count(entry => entry.LinkTarget?.StartsWith("socket:", StringComparison.Ordinal) == true);
 

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Crux.Daemon.Logging;
 using Crux.Daemon.Overlay;
+using Crux.Monitoring;
+using Crux.Monitoring.Logging;
 using Crux.Node;
 using Crux.Node.Systems;
 using Crux.Placement;
@@ -52,6 +54,8 @@ internal static class RunCommand
             var configuration = NodeConfiguration.Read(flags, parsed);
             using var levels = new LogLevelOverrides(TimeProvider.System);
             using var loggers = ConsoleLogs.Create(configuration.Root, levels);
+            var recent = new RecentLog();
+            loggers.AddProvider(recent);
             var reporter = new RunReporter(loggers.CreateLogger("Crux.Daemon"), link ?? (ISystemdNotifier)new SystemdNotifier());
             if (link is null && Supervisor.FindOverlay(configuration.Options) is { } overlay
                 && new Supervisor(overlay, reporter, new SupervisorReporter(loggers.CreateLogger("Crux.Overlay"))).Run(asked) is { } code)
@@ -63,7 +67,7 @@ internal static class RunCommand
             CruxNode? node = null;
             var host = new OverlayHost(link?.Build ?? "", () => node!.Boot.IsBooted && node.IsAlive(LoopLagLimit), () => handOver.TrySetResult());
             SystemEntry[] systems = [.. BuiltInSystems.List.Where(entry => entry.Name != OverlaySystem.Name), new(OverlaySystem.Name, context => new OverlaySystem(context, host))];
-            await using (node = new CruxNode(configuration.Options, systems, loggers, levels: levels))
+            await using (node = new CruxNode(configuration.Options, [.. systems, MonitorSystem.Entry(levels, recent, Environment.GetEnvironmentVariable)], loggers, levels: levels))
                 return await RunAsync(node, reporter, handOver.Task, link?.StopAsked, asked);
         }
         catch (NodeStartException refused)

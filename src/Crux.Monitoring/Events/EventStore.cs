@@ -1,0 +1,67 @@
+using Crux.Node.Security;
+using Google.Protobuf;
+
+namespace Crux.Monitoring.Events;
+
+/// <summary>A node's newest events, in memory and in one file.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class EventStore(string path, MonitorReporter reporter)
+{
+    /// <summary>Beyond this, the service or kind with the most events loses its oldest, so a crash loop does not erase the rest.</summary>
+    public const int MaxEvents = 1_000;
+
+    private const int Version = 1, MaxTextLength = 1_000;
+
+    private readonly List<FlockEvent> _events = [];
+    private readonly Dictionary<(string, string), int> _counts = [];
+    private bool _hasWarned;
+
+    public List<FlockEvent> List()
+    {
+        lock (_events)
+            return [.. _events];
+    }
+
+    public void Add(FlockEvent happened)
+    {
+        happened.Text = happened.Text[..Math.Min(happened.Text.Length, MaxTextLength)];
+        lock (_events)
+        {
+            _events.Add(happened);
+            _counts[SourceOf(happened)] = _counts.GetValueOrDefault(SourceOf(happened)) + 1;
+            if (_events.Count <= MaxEvents)
+                return;
+            var most = _counts.Values.Max();
+            var oldest = _events.FindIndex(it => _counts[SourceOf(it)] == most);
+            if (--_counts[SourceOf(_events[oldest])] == 0)
+                _counts.Remove(SourceOf(_events[oldest]));
+            _events.RemoveAt(oldest);
+        }
+    }
+
+    public void Load() => Try(() =>
+    {
+        if (File.Exists(path) && StoredEvents.Parser.ParseFrom(File.ReadAllBytes(path)) is { Version: Version } stored)
+            stored.Events.ToList().ForEach(Add);
+    });
+
+    public void Save() => Try(() => DurableFile.Replace(path, new StoredEvents { Version = Version, Events = { List() } }.ToByteArray()));
+
+    private static (string, string) SourceOf(FlockEvent happened) => (happened.Kind, happened.Service);
+
+    // A damaged file or a full disk costs history, and must not stop the node.
+    private void Try(Action access)
+    {
+        try
+        {
+            access();
+            _hasWarned = false;
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            if (!_hasWarned)
+                reporter.HistoryProblem(path, problem.Message);
+            _hasWarned = true;
+        }
+    }
+}

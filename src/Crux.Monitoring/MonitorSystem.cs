@@ -1,0 +1,73 @@
+using Crux.Monitoring.Events;
+using Crux.Monitoring.Logging;
+using Crux.Monitoring.Surveys;
+using Crux.Monitoring.Telemetry;
+using Crux.Monitoring.Usage;
+using Crux.Node.Systems;
+using Crux.Services.Operator;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
+
+namespace Crux.Monitoring;
+
+/// <summary>Records a node's events, answers surveys, and exports telemetry. It comes after all other systems.</summary>
+public sealed class MonitorSystem : INodeSystem, IDisposable
+{
+    private readonly EventDriver _events;
+    private readonly ServiceLevels _levels;
+    private readonly OverviewSource _overviews;
+    private readonly SurveyDriver _surveys;
+    private readonly RecentLog _log;
+    private readonly TelemetryDriver? _telemetry;
+
+    private MonitorSystem(NodeContext node, LogLevelOverrides daemonLevels, RecentLog log, Func<string, string?> variable)
+    {
+        (_events, _levels, _overviews, _log) = (new(node), new(node.Clock), new(node), log);
+        _surveys = new(node, new NodeAnswers(node, new UsageSampler(node), _events, _levels, daemonLevels));
+        if (TelemetryOptions.Read(node.Options.Metrics, variable) is { IsOn: true } options)
+            _telemetry = new(node, options, _overviews);
+    }
+
+    /// <inheritdoc/>
+    public IReadOnlyList<ServiceDescriptor> OperatorServices => [MonitorDesk.Descriptor];
+
+    /// <inheritdoc/>
+    public IReadOnlyList<ServiceDescriptor> ProcessServices => [Protos.LogLevels.Descriptor];
+
+    /// <summary>Its entry in a node's list of systems.</summary>
+    /// <param name="daemonLevels">The levels that the node's own logging obeys.</param>
+    /// <param name="variable">Reads the <c>OTEL_*</c> variables.</param>
+    public static SystemEntry Entry(LogLevelOverrides daemonLevels, RecentLog log, Func<string, string?> variable) =>
+        new("monitor", node => new MonitorSystem(node, daemonLevels, log, variable));
+
+    /// <inheritdoc/>
+    public void AddServices(IServiceCollection services)
+    {
+        services.AddSingleton(_levels).AddSingleton(_overviews).AddSingleton(_surveys).AddSingleton(_log).AddSingleton(_events.Lost);
+        services.AddSingleton(new IntentEvents(_events)).AddGrpc(grpc => grpc.Interceptors.Add<IntentEvents>());
+        if (_telemetry is not null)
+            services.AddSingleton<CallTelemetry>().AddGrpc(grpc => grpc.Interceptors.Add<CallTelemetry>());
+    }
+
+    /// <inheritdoc/>
+    public void MapOperatorServices(IEndpointRouteBuilder routes)
+    {
+        routes.MapGrpcService<MonitorDeskService>();
+        routes.MapGrpcService<LogLevelsService>();
+    }
+
+    /// <inheritdoc/>
+    public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<MonitorPeersService>();
+
+    /// <inheritdoc/>
+    public Task RunAsync(CancellationToken stopping) => Task.WhenAll(_events.RunAsync(stopping), _telemetry?.RunAsync(stopping) ?? Task.CompletedTask);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _levels.Dispose();
+        _telemetry?.Dispose();
+    }
+}
