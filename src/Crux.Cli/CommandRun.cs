@@ -203,7 +203,7 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         }
     }
 
-    private (int Code, string Message) Explain(RpcException problem) => problem.StatusCode switch
+    public (int Code, string Message) Explain(RpcException problem) => problem.StatusCode switch
     {
         // A Failure inside came from our own way to the socket, and says it best.
         _ when problem.Status.DebugException?.GetBaseException() is Failure failure => (failure.ExitCode, failure.Message),

@@ -14,7 +14,7 @@ internal static class LogCommand
     private static readonly string[] Levels = ["Trace", "Debug", "Information", "Warning", "Error", "Critical", "None"];
     private static readonly TimeSpan DefaultTime = TimeSpan.FromMinutes(10);
 
-    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("log", "Changes the running node's log levels temporarily.")
+    public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("log", "Changes the log levels of daemons or services temporarily.")
     {
         CreateSet(terminal, options),
         CreateList(terminal, options),
@@ -28,9 +28,10 @@ internal static class LogCommand
             Description = "A feature such as Crux.Flock, a category such as Microsoft.AspNetCore, or * for all; Trace, Debug, Information, Warning, Error, Critical or None; "
                 + "for 1s to 24h, 10m by default",
         };
+        var time = new Option<string?>("--for") { Description = "The same as 'for TIME'", HelpName = "TIME" };
         words.Validators.Add(result =>
         {
-            if (!TryRead([.. result.Tokens.Select(token => token.Value)], out _, out var problem))
+            if (!TryRead([.. result.Tokens.Select(token => token.Value)], result.GetResult(time)?.Tokens is [var given] ? given.Value : null, out _, out var problem))
                 result.AddError(problem);
         });
         var command = new TaughtCommand("set", "Sets the log level of a category and its subcategories for a limited time.")
@@ -39,16 +40,22 @@ internal static class LogCommand
             [
                 ("crux log set Crux.Flock=Debug for 10m", "see what the flock does"),
                 ("crux log set '*=Warning' for 1h", "quiet"),
+                ("crux log set Shop=Debug --service shop4 --for 10m", "in every instance of a service"),
+                ("crux log set Crux.Picket=Debug --on 'rack == \"r7\"'", "in the daemons of one rack"),
             ],
         };
         command.Add(words);
+        command.Add(time);
+        var group = new Monitoring.GroupLogLevels(command);
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);
             return run.AskAsync(
                 async (node, stop) =>
                 {
-                    TryRead(parsed.GetValue(words)!, out var request, out _);
+                    TryRead(parsed.GetValue(words)!, parsed.GetValue(time), out var request, out _);
+                    if (group.IsAsked(parsed))
+                        return await group.RunAsync(run, node, request, stop);
                     Show(run, await node.Operator.SetLogLevelAsync(request, node.Within(stop)));
                     return ExitCode.Ok;
                 },
@@ -60,12 +67,15 @@ internal static class LogCommand
     private static TaughtCommand CreateList(Terminal terminal, GlobalOptions options)
     {
         var command = new TaughtCommand("list", "Lists the temporary log levels and their remaining time.");
+        var group = new Monitoring.GroupLogLevels(command);
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);
             return run.AskAsync(
                 async (node, stop) =>
                 {
+                    if (group.IsAsked(parsed))
+                        return await group.RunAsync(run, node, request: null, stop);
                     Show(run, await node.Operator.ListLogLevelsAsync(new ListLogLevelsRequest(), node.Within(stop)));
                     return ExitCode.Ok;
                 },
@@ -74,11 +84,12 @@ internal static class LogCommand
         return command;
     }
 
-    private static bool TryRead(string[] words, out SetLogLevelRequest request, out string problem)
+    private static bool TryRead(string[] words, string? forOption, out SetLogLevelRequest request, out string problem)
     {
+        words = forOption is null ? words : [.. words, "for", forOption];
         request = new SetLogLevelRequest();
         var equals = words.Length > 0 ? words[0].IndexOf('=', StringComparison.Ordinal) : -1;
-        if (equals <= 0 || words.Length == 2 || (words.Length == 3 && words[1] != "for"))
+        if (equals <= 0 || words.Length is 2 or > 3 || (words.Length == 3 && words[1] != "for"))
         {
             problem = "Write CATEGORY=LEVEL, and for how long: 'crux log set Crux.Flock=Debug for 10m'.";
             return false;

@@ -59,6 +59,7 @@ internal sealed partial class CruxJson : JsonSerializerContext
             new Overlay.OverlayJson(),
             new Placement.PlacementJson(),
             new Info.InfoJson(),
+            new Monitoring.MonitoringJson(),
             new Files.FilesJson(),
         ]),
     };

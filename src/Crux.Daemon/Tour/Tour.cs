@@ -48,6 +48,7 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
         var keep = options.Keep && _summary.Ok;
         if (keep)
             TellHowToUse(flock);
+        using var dashboard = keep ? await TourDashboard.StartAsync(options.Crux, flock, story) : null;
         if (options.Json)
             story.Raw(_summary.ToJson());
         if (keep)

@@ -1,6 +1,8 @@
+using Crux.Monitoring;
 using Crux.Node;
 using Crux.Node.Security;
 using Crux.Placement;
+using Crux.Services.Operator;
 using Crux.Store;
 using Microsoft.Extensions.Logging;
 
@@ -106,7 +108,8 @@ internal sealed class TourFlock : IAsyncDisposable
             StateDirectory = home,
             Socket = socket,
         };
-        return new TourNode(name, address, socket, home, new CruxNode(options, BuiltInSystems.List, logs));
+        var levels = new LogLevelOverrides(TimeProvider.System);
+        return new TourNode(name, address, socket, home, new CruxNode(options, [.. BuiltInSystems.List, MonitorSystem.Entry(levels, new(), _ => null)], logs, levels: levels));
     }
 
     /// <summary>Everything at once and with no goodbye: there is nobody left to say it to.</summary>

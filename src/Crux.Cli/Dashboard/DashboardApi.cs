@@ -1,0 +1,121 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Crux.Cli.Files;
+using Crux.Cli.Json;
+using Crux.Cli.Monitoring;
+using Crux.Cli.Placement;
+using Crux.Cli.Text;
+using Crux.Monitoring;
+using Crux.Pastiche;
+using Crux.Placement;
+using Crux.Protos;
+using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+
+namespace Crux.Cli.Dashboard;
+
+/// <summary>Every question that the page asks the flock. The node checks the operator's role, as for any command.</summary>
+/// <remarks>Thread-safe. The routes are private to the page, and change with it.</remarks>
+internal sealed class DashboardApi(CommandRun run, NodeConnection node)
+{
+    private const int TimelinePieces = 48, MaxRows = 500, TailLines = 100;
+
+    private static readonly JsonSerializerOptions Form = new(JsonSerializerDefaults.Web) { Converters = { new HexConverter(), new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) } };
+
+    private readonly PlacementClient _placement = new(run, node);
+    private readonly MonitorClient _monitor = new(run, node);
+
+    public static Task FailAsync(HttpContext context, int status, string error)
+    {
+        if (!context.Response.HasStarted)
+            context.Response.StatusCode = status;
+        return SendAsync(context, new { error });
+    }
+
+    public async Task AnswerAsync(HttpContext context, string route)
+    {
+        try
+        {
+            await (route == "GET /logs" ? SendLogsAsync(context) : SendAsync(context, await AskAsync(context, route)));
+        }
+        catch (Exception problem) when (problem is RpcException or Failure && !context.RequestAborted.IsCancellationRequested)
+        {
+            var (code, message) = problem is RpcException rpc ? run.Explain(rpc) : (((Failure)problem).ExitCode, problem.Message);
+            await FailAsync(context, code == ExitCode.Usage ? StatusCodes.Status400BadRequest : StatusCodes.Status502BadGateway, message);
+        }
+    }
+
+    private static Task SendAsync(HttpContext context, object answer)
+    {
+        if (!context.Response.HasStarted)
+            context.Response.ContentType = "application/json";
+        return context.Response.WriteAsync(JsonSerializer.Serialize(answer, Form) + "\n", context.RequestAborted);
+    }
+
+    private static string Query(HttpContext context, string name) => context.Request.Query[name].ToString();
+
+    private async Task<object> AskAsync(HttpContext context, string route)
+    {
+        var (service, cancel) = (Query(context, "service"), context.RequestAborted);
+        var within = new CallOptions(deadline: DateTime.UtcNow + run.Timeout, cancellationToken: cancel);
+        return route switch
+        {
+            "GET /status" => await node.Operator.GetStatusAsync(new(), within),
+            "GET /doctor" => await node.Operator.ExamineAsync(new(), within),
+            "GET /keepers" => await new Store.Wire.Info.InfoClient(node.Invoker).GetStatusAsync(new(), within),
+            "GET /members" => (await node.Operator.ListMembersAsync(new(), within)).Members.Select(it => new { it.Name, it.Rack, it.Address, it.Version, it.Unreachable }),
+            "GET /lost" => (await _monitor.Calls.ListLostAsync(new(), within)).Nodes,
+            "GET /overview" => await _monitor.Calls.GetOverviewAsync(new() { Service = service, Node = Query(context, "node") }, within),
+            "GET /health" => await ReadHealthAsync(service, within),
+            "GET /usage" => await SurveyAsync(context, Topic.Usage),
+            "GET /events" => await SurveyAsync(context, Topic.Events),
+            "GET /calls" => await SurveyAsync(context, Topic.Calls),
+            "GET /lists" => (await _placement.GetListsAsync(Query(context, "list"), cancel)).Select(it => new { it.Name, it.Revision, it.Signer, it.Instances, it.Problem, it.Source }),
+            "GET /muster" => (await MusterLookup.ListAsync(node, new(), cancel)).Select(it => new { it.Record, it.Entry.Publisher, it.Entry.Problem }),
+            "GET /files" => await new FileDesk.FileDeskClient(node.Invoker).ListAsync(new(), within),
+            "POST /plan" => await PlanAsync(context),
+            "POST /rollout" => await _placement.Calls.ControlRolloutAsync(new() { Service = service, Action = Query(context, "action") }, _placement.Options(cancel)),
+            _ => throw new Failure(ExitCode.Usage, "There is no such request."),
+        };
+    }
+
+    private async Task<SurveyReply> SurveyAsync(HttpContext context, Topic topic)
+    {
+        var client = Query(context, "node") is { Length: > 0 } name ? await _monitor.OnMemberAsync(name, context.RequestAborted) : _monitor;
+        return await client.AskAsync(new() { Topic = topic, Service = Query(context, "service"), Limit = int.TryParse(Query(context, "limit"), out var limit) ? limit : MaxRows }, context.RequestAborted);
+    }
+
+    private async Task<List<HealthLineJson>> ReadHealthAsync(string service, CallOptions within)
+    {
+        var request = new ShowHealthRequest { Level = HealthLevel.Service, Selector = new() { Api = service }, SinceMs = TimeSpan.MillisecondsPerHour, Pieces = TimelinePieces };
+        using var call = node.Health.Show(request, within);
+        return await call.ResponseStream.ReadAllAsync().SelectMany(part => part.Lines).Select(HealthLineJson.Of).ToListAsync();
+    }
+
+    private async Task<PreviewReply> PlanAsync(HttpContext context)
+    {
+        using var body = new StreamReader(context.Request.Body);
+        var list = await EditedList.ResolveAsync(_placement, Query(context, "list"), await body.ReadToEndAsync(context.RequestAborted), context.RequestAborted);
+        return await _placement.Calls.PreviewAsync(new() { List = list }, _placement.Options(context.RequestAborted));
+    }
+
+    // One line of JSON for each batch.
+    private async Task SendLogsAsync(HttpContext context)
+    {
+        var request = new LogRequest { Service = Query(context, "service"), Node = Query(context, "node"), Grep = Query(context, "grep"), TailLines = TailLines, Follow = true };
+        var warnings = new List<string>();
+        await foreach (var lines in MergedLogs.ReadAsync(_placement.Calls, request, warnings.Add, context.RequestAborted))
+        {
+            await SendAsync(context, new { lines = lines.TakeLast(MaxRows), warnings });
+            warnings.Clear();
+        }
+    }
+
+    private sealed class HexConverter : JsonConverter<ByteString>
+    {
+        public override ByteString Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => ByteString.CopyFrom(Convert.FromHexString(reader.GetString()!));
+
+        public override void Write(Utf8JsonWriter writer, ByteString value, JsonSerializerOptions options) => writer.WriteStringValue(Words.Hex(value));
+    }
+}

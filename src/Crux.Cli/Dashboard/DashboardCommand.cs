@@ -1,0 +1,56 @@
+using System.CommandLine;
+using System.Net;
+using Crux.Cli.Monitoring;
+using Crux.Cli.Text;
+
+namespace Crux.Cli.Dashboard;
+
+/// <summary><c>crux dashboard</c>: a web page on this machine, which asks the flock as this operator.</summary>
+internal static class DashboardCommand
+{
+    public static Command Create(Terminal terminal, GlobalOptions options)
+    {
+        var listen = new Option<IPEndPoint?>("--listen")
+        {
+            Description = "A loopback address and port. Default: a free port on 127.0.0.1",
+            HelpName = "ADDRESS:PORT",
+            CustomParser = result =>
+            {
+                var text = result.Tokens.Single().Value;
+                if (!text.Contains(':') || !IPEndPoint.TryParse(text.Trim().Replace("localhost:", "127.0.0.1:", StringComparison.OrdinalIgnoreCase), out var address))
+                    result.AddError($"--listen is '{text}': write an address and a port, such as 127.0.0.1:8300.");
+                else if (!IPAddress.IsLoopback(address.Address))
+                    result.AddError("The dashboard acts as you and has no TLS, so it listens only on loopback. Run it on your own machine with --host, or forward its port with 'ssh -L'.");
+                else
+                    return address;
+                return null;
+            },
+        };
+        var command = new TaughtCommand("dashboard", "Serves a web page of the flock on this machine, until Ctrl-C.")
+        {
+            Options = { listen },
+            Examples = [("crux dashboard", "then open the link"), ("crux dashboard --host 10.0.0.2 --operator-key alice.operator", "from your own machine")],
+        };
+        command.SetAction(async (parsed, token) =>
+        {
+            var run = new CommandRun(terminal, options, parsed);
+            return await run.FollowAsync(end => run.AskAsync((node, stop) => ServeAsync(run, node, parsed.GetValue(listen) ?? new(IPAddress.Loopback, 0), stop), end), token);
+        });
+        return command;
+    }
+
+    private static async Task<int> ServeAsync(CommandRun run, NodeConnection node, IPEndPoint address, CancellationToken cancellationToken)
+    {
+        var status = await node.Operator.GetStatusAsync(new(), node.Within(cancellationToken));
+        var gate = new DashboardGate();
+        await using var server = await DashboardServer.StartAsync(address, gate, new DashboardApi(run, node), cancellationToken);
+        var title = $"The dashboard of {status.FlockId} runs until Ctrl-C. This link works once:";
+        await foreach (var token in gate.WatchTokenAsync(cancellationToken))
+        {
+            var url = $"{server.Urls.Single()}/#token={token}";
+            run.Tell(() => new LinkJson(url), screen => screen.Out.WriteLine($"{new Cell(title).Text}\n  {new Cell(url, Tone.Strong).For(screen)}"));
+            title = "A browser has signed in. For another one:";
+        }
+        return ExitCode.Ok;
+    }
+}

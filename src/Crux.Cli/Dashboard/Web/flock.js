@@ -1,0 +1,74 @@
+import { h } from './dom.js';
+import { recentEvents } from './events.js';
+import { nodeMap } from './map.js';
+import { badge, byName, card, count, duration, link, loaded, notice, number, placementNotice, prose, size, stat, table } from './parts.js';
+import { conditionOf, instanceTable, servicesOf } from './services.js';
+
+const keeperAwayMs = 3000, maxServiceWarnings = 5, maxSurveyedNodes = 500;
+
+export function flockPage(visit, { status }) {
+  const members = visit.watch('members', {}, 3000);
+  const { data: overview, error } = visit.watch('overview');
+  const services = overview && !overview.state.unavailable ? servicesOf(overview) : null;
+  const troubled = services?.filter(service => ['down', 'degraded', 'stalled', 'failed'].includes(conditionOf(service))) ?? [];
+  const lost = visit.watch('lost', {}, 3000).data;
+  const absent = [status?.membersUnreachable && `${number(status.membersUnreachable)} unreachable`, lost?.length && `${number(lost.length)} lost in the last hour`].filter(Boolean);
+  const failing = overview?.nodes.reduce((sum, node) => sum + node.troubled, 0);
+  return [
+    notice(error?.message, 'bad') || placementNotice(overview),
+    h('div.stats',
+      stat('Nodes', status && number(status.membersAlive + status.membersUnreachable),
+        ...absent.length ? [absent.join(', '), 'bad'] : [status && 'all reachable']),
+      stat('Services', services && number(services.length), ...troubled.length ? [`${number(troubled.length)} in trouble`, 'warn'] : [services && 'none in trouble']),
+      stat('Instances', services && number(overview.instances), ...failing ? [`${number(failing)} failing`, 'warn'] : [services && `${number(overview.serving)} serving`]),
+      stat('Leader', status && (link('flock', status.leaderName) || 'None'),
+        status?.leaderName && (status.leaderFenced ? `term ${status.token.term}, for ${duration(status.leaderFor.seconds * 1000)}` : 'provisional'))),
+    status && warnings(visit, status, troubled),
+    nodeMap(visit, members, lost, overview, status?.leaderName),
+    h('div.columns', members.data?.length <= maxSurveyedNodes && recentEvents(visit, { limit: 5 }), keepers(visit)),
+  ];
+}
+
+function warnings(visit, status, troubled) {
+  // The doctor probes other nodes, so it is asked only while something is wrong.
+  const findings = status.warnings.length ? visit.watch('doctor', {}, 30000).data?.findings.filter(it => it.trouble) ?? [] : [];
+  const items = [
+    ...status.warnings.filter(text => !findings.some(it => text.startsWith(it.what))).map(prose),
+    ...findings.map(it => prose(`${it.what} ${it.remedy}`)),
+    ...troubled.slice(0, maxServiceWarnings).map(it => [
+      link('services', it.name), it.job ? ' has failed. ' : ` has ${it.ready} of ${count(it.wanted, 'instance')} ready. `,
+      prose(it.unplaced ? `No node can take ${it.unplaced}: add nodes, or relax the rules that 'crux why ${it.name}' shows.` : `See 'crux why ${it.name}' and 'crux logs ${it.name}'.`),
+    ]),
+  ];
+  return items.length > 0 && h('ul.notice.warn', { 'aria-label': 'Warnings' }, items.map(item => h('li', item)));
+}
+
+function keepers(visit) {
+  return card('Keepers of group info', null, loaded(visit.watch('keepers', {}, 5000), store => [
+    !store.warnings.length && notice(store.problem, 'bad'),
+    table(store.keepers.toSorted((a, b) => byName(a.keeper.name, b.keeper.name)), {
+      Node: it => link('flock', it.keeper.name),
+      Role: it => it.leads ? 'Raft leader' : it.keeper.learner ? 'learner' : 'voter',
+      State: it => badge(store.problem ? 'unknown' : it.lost ? 'lost' : it.silentMs > keeperAwayMs ? 'away' : 'up'),
+    }, store.etcd ? `etcd holds group info, at ${store.etcd}.` : 'No keeper is known.'),
+  ]));
+}
+
+export function nodePage(visit, { name }) {
+  const members = visit.watch('members', {}, 5000).data;
+  const member = members?.find(it => it.name === name);
+  const overview = visit.watch('overview', { node: name });
+  const usage = member && visit.watch('usage', { node: name }).data;
+  const load = usage?.nodes[0];
+  return [
+    members && (member?.unreachable ?? true) && notice(`${name} is ${member ? 'unreachable' : 'not a member'}. See 'crux doctor'.`, 'bad'),
+    placementNotice(overview.data),
+    h('div.stats',
+      stat('Rack', member && (member.rack || 'None'), member?.address),
+      stat('CPU', load && `${Math.round(100 * load.cpu / load.cores)}%`, load && `of ${count(load.cores, 'core')}`),
+      stat('Memory', load && size(load.memoryBytes), load && `of ${size(load.memoryTotalBytes)}`),
+      stat('Version', member?.version, 'of fulcrum')),
+    instanceTable(overview, usage),
+    member && recentEvents(visit, { node: name, limit: 20 }),
+  ];
+}

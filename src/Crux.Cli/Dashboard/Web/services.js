@@ -1,0 +1,104 @@
+import { h } from './dom.js';
+import { recentEvents } from './events.js';
+import { logView } from './logs.js';
+import { badge, bar, byName, card, empty, filterBox, href, link, loaded, matches, notices, number, placementNotice, sentence, size, stat, table, toneOf } from './parts.js';
+import { isActive, rolloutCard, rolloutTable, versionOf } from './rollouts.js';
+
+const signs = { '=': 'good', '~': 'busy', x: 'bad', '/': 'warn', '?': 'warn', '-': 'quiet' };
+
+/** Proctor's own count of ready instances leaves out those of an old version, which still serve during a rollout. */
+export function servicesOf(overview) {
+  const serving = new Map(Object.entries(overview.servingByService));
+  return overview.state.services.map(it => ({ ...it, ready: Math.max(it.ready, Math.min(it.wanted, serving.get(it.name) ?? 0)) }));
+}
+
+export function conditionOf(service) {
+  if (service.job) {
+    const run = service.job.record?.runs[0];
+    return service.job.problem || run?.failure ? 'failed' : run && !run.endedUnixMs ? 'running' : service.job.nextUnixMs ? 'scheduled' : run ? 'done' : 'pending';
+  }
+  if (service.ready && isActive(service) && service.rollout.summary.from) return service.rollout.state;
+  return !service.wanted ? 'idle' : service.ready >= service.wanted ? 'healthy' : service.ready ? 'degraded' : 'down';
+}
+
+const percent = line => typeof line?.available === 'number' ? `${Math.floor(line.available * 10000) / 100}%` : '–';
+const timeline = line => h('span.timeline', { 'aria-hidden': 'true' }, [...line?.timeline ?? ' '.repeat(48)].map(sign => h('i', { class: signs[sign] })));
+
+export function servicesPage(visit) {
+  const overview = visit.watch('overview');
+  const health = new Map(visit.watch('health', {}, 5000).data?.map(line => [line.name, line]));
+  return [
+    placementNotice(overview.data),
+    card('Placed and registered', filterBox(visit, 'Find a service or state'), loaded(overview, ({ state }) => {
+      const placed = new Set(state.services.map(it => it.name));
+      const others = [...health.values()].filter(line => !placed.has(line.name)).map(line => ({ name: line.name, list: '', ready: line.up, wanted: line.expected }));
+      return table([...servicesOf(overview.data), ...others].filter(it => matches(visit, it.name, it.list, conditionOf(it))).sort((a, b) => byName(a.name, b.name)), {
+        Service: it => link('services', it.name),
+        State: it => badge(conditionOf(it)),
+        Ready: it => it.job ? h('span.faint', 'a job') : h('span.inline', bar(it.ready, it.wanted, toneOf(conditionOf(it))), `${number(it.ready)} of ${number(it.wanted)}`),
+        Version: it => versionOf(it) ?? '–',
+        List: it => link('lists', it.list) || '–',
+        'Availability, last hour': it => h('span.inline', timeline(health.get(it.name)), percent(health.get(it.name))),
+      }, visit.state.filter ? 'No service matches.' : "No service is known. Start one with 'crux run PATH --as NAME'.");
+    })),
+  ];
+}
+
+export function servicePage(visit, { name, status }) {
+  const overview = visit.watch('overview', { service: name });
+  const usage = visit.watch('usage', { service: name, limit: 2000 }, 3000).data;
+  const health = visit.watch('health', { service: name }, 5000).data?.[0];
+  const service = overview.data && servicesOf(overview.data)[0];
+  const total = key => usage.instances.reduce((sum, it) => sum + it[key], 0);
+  const scope = usage?.truncated ? 'of the 2,000 busiest instances' : 'of all instances';
+  return [
+    placementNotice(overview.data),
+    h('div.stats',
+      service?.job ? stat('Job', conditionOf(service), service.job.problem || service.job.record?.runs[0]?.failure || service.job.record?.schedule)
+        : stat('Ready', service ? `${number(service.ready)} of ${number(service.wanted)}` : health && `${health.up} of ${health.expected}`, service ? versionOf(service) : status?.steward === 'absent' && 'when the steward was last heard'),
+      stat('Availability, last hour', percent(health), timeline(health)),
+      stat('CPU', usage && `${total('cpu').toFixed(2)} cores`, scope),
+      stat('Memory', usage && size(total('memoryBytes')), scope)),
+    service && isActive(service) && rolloutCard(visit, service),
+    instanceTable(overview, usage),
+    (service || overview.data?.instances > 0) && logView(visit, name),
+    h('div.columns', recentEvents(visit, { service: name, limit: 6 }), service && why(service, overview.data.state.nodes)),
+    service?.rollout && card('Rollouts', null, rolloutTable(visit,
+      [service, ...service.rollout.history.map(summary => ({ name, isPast: true, rollout: { summary, state: summary.phase } }))])),
+  ];
+}
+
+export function instanceTable(overview, usage) {
+  const uses = new Map(usage?.instances.map(it => [it.id, it]));
+  const use = (instance, key, limitKey, format) => {
+    const found = uses.get(instance.status.id);
+    return found ? h('span.inline', format(found[key]), found[limitKey] > 0 && h('span.faint', `of ${format(found[limitKey])}`)) : '–';
+  };
+  return card('Instances', null, loaded(overview, ({ state, instances }) => [
+    table(state.instances, {
+      Name: it => h('a', { href: href('services', it.name) }, `${it.name}.${it.status.index}`),
+      State: it => [badge(it.state === 'serving' && it.stage === 'trial' ? 'trial' : it.state), h('small.reason', it.status.reason)],
+      Version: it => it.status.instance,
+      Node: it => link('flock', it.node),
+      Cores: it => use(it, 'cpu', 'cpuLimit', cores => cores.toFixed(2)),
+      Memory: it => use(it, 'memoryBytes', 'memoryLimitBytes', size),
+      Ports: it => Object.entries(it.status.ports).map(([name, port]) => `${name} ${port}`).join(', ') || '–',
+      Restarts: it => it.status.restarts,
+    }, 'Crux runs no instance here.'),
+    instances > state.instances.length && empty(`These are ${state.instances.length} of ${number(instances)}, failing ones first. 'crux ps' lists all.`),
+  ]));
+}
+
+function why(service, nodes) {
+  let left = nodes;
+  const rules = [{ rule: 'all nodes', left }, ...service.rules.map(it => ({ ...it, left: left -= it.removed }))];
+  return card('Why these nodes', link('lists', service.list),
+    h('pre', service.statement),
+    notices([
+      service.unplaced > 0 && `No node can take ${service.unplaced} of its instances.`,
+      service.waitsFor && sentence(`it waits for ${service.waitsFor}`),
+      service.refusal && `A node refused it: ${service.refusal}`,
+      service.refusedChange && sentence(`its last change was refused: ${service.refusedChange}`),
+    ]),
+    table(rules, { Rule: it => it.rule, Removed: it => it.removed, Left: it => h('span.inline', bar(it.left, nodes), number(it.left)) }));
+}

@@ -1,0 +1,4 @@
+namespace Crux.Cli.Monitoring;
+
+/// <summary>The answer of <c>crux bundle</c>.</summary>
+internal sealed record BundleJson(string Path, long SizeBytes, List<string> Files);

@@ -1,0 +1,4 @@
+namespace Crux.Cli.Monitoring;
+
+/// <summary>The answer of <c>crux calls</c>.</summary>
+internal sealed record FlockCallsJson(List<FlockCallJson> Calls, bool Truncated, int MissingNodes);

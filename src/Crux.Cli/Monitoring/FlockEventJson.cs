@@ -1,0 +1,4 @@
+namespace Crux.Cli.Monitoring;
+
+/// <summary>One event of the flock.</summary>
+internal sealed record FlockEventJson(string At, string Kind, string Text, string Node, string Service, bool Trouble);

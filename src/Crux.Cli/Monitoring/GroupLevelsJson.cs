@@ -1,0 +1,4 @@
+namespace Crux.Cli.Monitoring;
+
+/// <summary>The answer of <c>crux log</c> for a service or a node set.</summary>
+internal sealed record GroupLevelsJson(List<GroupLevelJson> Overrides, int Nodes, int Processes, int MissingNodes);

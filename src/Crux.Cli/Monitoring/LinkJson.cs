@@ -1,0 +1,4 @@
+namespace Crux.Cli.Monitoring;
+
+/// <summary>A link that <c>crux dashboard</c> prints.</summary>
+internal sealed record LinkJson(string Url);

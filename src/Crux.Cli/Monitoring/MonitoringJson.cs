@@ -1,0 +1,12 @@
+using System.Text.Json.Serialization;
+
+namespace Crux.Cli.Monitoring;
+
+/// <summary>The JSON answers of the commands in this folder, and of <c>crux dashboard</c>.</summary>
+[JsonSerializable(typeof(TopJson))]
+[JsonSerializable(typeof(FlockEventsJson))]
+[JsonSerializable(typeof(FlockCallsJson))]
+[JsonSerializable(typeof(GroupLevelsJson))]
+[JsonSerializable(typeof(BundleJson))]
+[JsonSerializable(typeof(LinkJson))]
+internal sealed partial class MonitoringJson : JsonSerializerContext;

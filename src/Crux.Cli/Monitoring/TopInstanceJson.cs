@@ -1,0 +1,4 @@
+namespace Crux.Cli.Monitoring;
+
+/// <summary>What one instance uses.</summary>
+internal sealed record TopInstanceJson(string Name, string Instance, int Index, string Id, string Node, double Cpu, double? CpuLimit, long MemoryBytes, long? MemoryLimitBytes);

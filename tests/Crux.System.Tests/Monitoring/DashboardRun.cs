@@ -1,0 +1,82 @@
+using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Crux.System.Tests.Lab;
+using PuppeteerSharp;
+
+namespace Crux.System.Tests.Monitoring;
+
+/// <summary><c>crux dashboard</c> on loopback, and a Chromium that can reach no other host.</summary>
+internal sealed class DashboardRun(LabProcess crux, IBrowser browser, IPage page, CancellationToken cancellationToken) : IAsyncDisposable
+{
+    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
+
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(150);
+
+    public LabProcess Process => crux;
+
+    public IPage Page => page;
+
+    /// <summary>Uncaught exceptions of the page, and breaches of its content security policy.</summary>
+    public ConcurrentQueue<string> Errors { get; } = [];
+
+    public static async Task<DashboardRun> StartAsync(LabDirectory directory, string socket, CancellationToken cancellationToken)
+    {
+        var browser = await Puppeteer.LaunchAsync(new()
+        {
+            ExecutablePath = Environment.GetEnvironmentVariable("PATH")!.Split(':').Select(folder => Path.Combine(folder, "chromium")).FirstOrDefault(File.Exists)
+                ?? throw new FileNotFoundException("There is no chromium on PATH."),
+            UserDataDir = directory.In("chromium"),
+            DefaultViewport = new() { Width = 1360, Height = 900 },
+            Timeout = (int)Limit.TotalMilliseconds,
+            Args =
+            [
+                "--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-component-update", "--no-proxy-server",
+                "--host-resolver-rules=\"MAP * ~NOTFOUND, EXCLUDE 127.0.0.1\"", .. Environment.IsPrivilegedProcess ? ["--no-sandbox"] : Array.Empty<string>(),
+            ],
+        });
+        var page = (await browser.PagesAsync())[0];
+        var run = new DashboardRun(LabProcess.Start(directory.FullName, "dashboard", [Programs.CruxCli, "dashboard", "--socket", socket, "--timeout", "30s", "--json"]), browser, page, cancellationToken);
+        page.DefaultTimeout = (int)Limit.TotalMilliseconds;
+        page.PageError += (_, error) => run.Errors.Enqueue(error.Message);
+        page.Dialog += (_, asked) => asked.Dialog.Accept();
+        await page.EvaluateExpressionOnNewDocumentAsync("addEventListener('securitypolicyviolation', event => { throw new Error(event.violatedDirective); })");
+        return run;
+    }
+
+    /// <summary>The newest link that it printed.</summary>
+    public async Task<string> LinkAsync()
+    {
+        await Eventually.HoldsAsync(Limit, () => crux.LastLine.Contains("#token=") ? null : crux.Story, cancellationToken);
+        return (string)JsonNode.Parse(crux.LastLine)!["url"]!;
+    }
+
+    /// <summary>Waits until the visible text, with single spaces for all white space, matches a pattern.</summary>
+    public Task ShowsAsync(string pattern) => Eventually.HoldsAsync(Limit, async () =>
+    {
+        var text = await page.EvaluateExpressionAsync<string>(@"document.body.innerText.replace(/\s+/g, ' ')");
+        if (Regex.IsMatch(text, pattern))
+            return null;
+        await Task.Delay(LookPeriod, cancellationToken);
+        return $"/{pattern}/ is not in: {text}\n{string.Join('\n', Errors)}";
+    }, cancellationToken);
+
+    /// <summary>Presses Tab until a link or button with this text has the focus, and then Enter.</summary>
+    public async Task ChooseAsync(string text)
+    {
+        await Eventually.HoldsAsync(Limit, async () =>
+        {
+            if (await page.EvaluateFunctionAsync<bool>("text => document.activeElement.textContent === text && document.activeElement.ariaDisabled !== 'true'", text))
+                return null;
+            await page.Keyboard.PressAsync("Tab");
+            return $"Tab does not reach '{text}'.";
+        }, cancellationToken);
+        await page.Keyboard.PressAsync("Enter");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await crux.DisposeAsync();
+        await browser.DisposeAsync();
+    }
+}
