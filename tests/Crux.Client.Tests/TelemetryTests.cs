@@ -40,6 +40,7 @@ public sealed class TelemetryTests
         var own = attempts.Where(attempt => attempt.TraceId == caller.TraceId).ToList();
         Assert.Equal(2, own.Count);
         Assert.All(own, attempt => Assert.Equal(("galumph2_3", caller.TraceId), (attempt.GetTagItem("crux.instance"), attempt.TraceId)));
+        Assert.All(own, attempt => Assert.StartsWith("galumph.v2.Galumph/", (string?)attempt.GetTagItem("rpc.method")));
         Assert.Equal([caller.TraceId, caller.TraceId], traces);
     }
 
