@@ -19,6 +19,7 @@ if (args is [ManifestWatchers.Verb, var socket])
     return await ManifestWatchers.FollowAsync(socket);
 Bench[] benches =
 [
+    Crux.Bench.Monitoring.DashboardBench.Bench,
     ColdStart.Bench,
     LeaderLoss.Bench,
     LeaderStorm.Bench,
@@ -41,6 +42,7 @@ Bench[] benches =
     EtcdContest.Bench,
     PlacementContest.Bench,
     UpdateContest.Bench,
+    ProgramsContest.Bench,
     StoreContest.Bench,
     PasticheBench.Bench,
 ];

@@ -18,7 +18,7 @@ internal static class CruxCommand
         var root = Build(terminal, options);
         // The arguments of these commands are users' text, in which @word is not the name of a response file.
         var parsed = root.Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
-        if (arguments.Any(argument => argument.StartsWith('@')) && PathOf(parsed).Split(' ')[0] is not ("info" or "manifest" or "run"))
+        if (arguments.Any(argument => argument.StartsWith('@')) && PathOf(parsed).Split(' ')[0] is not ("info" or "manifest" or "run" or "exec"))
             parsed = root.Parse(arguments);
         var configuration = new InvocationConfiguration
         {
@@ -54,6 +54,11 @@ internal static class CruxCommand
             FlockCommand.Create(terminal, options),
             WatchCommand.Create(terminal, options),
             LogCommand.Create(terminal, options),
+            Dashboard.DashboardCommand.Create(terminal, options),
+            Monitoring.TopCommand.Create(terminal, options),
+            Monitoring.EventsCommand.Create(terminal, options),
+            Monitoring.CallsCommand.Create(terminal, options),
+            Monitoring.BundleCommand.Create(terminal, options),
             KeyCommand.Create(terminal, options),
             NodeCommand.Create(terminal, options),
             OperatorCommand.Create(terminal, options),
@@ -74,6 +79,11 @@ internal static class CruxCommand
             Placement.PreviewCommands.CreateWhatIf(terminal, options),
             Placement.ChangeCommands.CreateRestart(terminal, options),
             Placement.ChangeCommands.CreateRebalance(terminal, options),
+            Placement.JobCommands.CreateJobs(terminal, options),
+            Placement.JobCommands.CreateJob(terminal, options),
+            Placement.VolumeCommand.Create(terminal, options),
+            Placement.ExecCommand.Create(terminal, options),
+            Placement.ConnectCommand.Create(terminal, options),
             Placement.KhanCommand.Create(terminal, options),
             Files.PublishCommand.Create(terminal, options),
             Files.MusterCommand.Create(terminal, options),

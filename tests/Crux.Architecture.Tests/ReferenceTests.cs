@@ -22,8 +22,9 @@ public sealed class ReferenceTests
         ["Crux.Khan"] = ["Crux.Abstractions"],
         ["Crux.Placement"] = ["Crux.Khan", "Crux.Pastiche", "Crux.Picket", "Crux.Store"],
         ["Crux.Begat"] = ["Crux.Khan", "Crux.Pastiche"],
-        ["Crux.Cli"] = ["Crux.Begat", "Crux.Node", "Crux.Placement", "Crux.Protos", "Crux.Simulator"],
-        ["Crux.Daemon"] = ["Crux.Client", "Crux.Node", "Crux.Placement"],
+        ["Crux.Monitoring"] = ["Crux.Placement"],
+        ["Crux.Cli"] = ["Crux.Begat", "Crux.Monitoring", "Crux.Node", "Crux.Placement", "Crux.Protos", "Crux.Simulator"],
+        ["Crux.Daemon"] = ["Crux.Client", "Crux.Monitoring", "Crux.Node", "Crux.Placement"],
         ["Crux.Testing"] = ["Crux.Client", "Crux.Node", "Crux.Simulator"],
     };
 

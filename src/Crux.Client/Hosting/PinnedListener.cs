@@ -54,6 +54,8 @@ internal sealed class PinnedListener : IDisposable
     {
         _listening = listen;
         listen.Protocols = HttpProtocols.Http2;
+        // A client behind 'uses' or 'crux connect' says "http", because its node adds the TLS.
+        kestrel.AllowAlternateSchemes = true;
         listen.Use(next => connection => _guard.LetInAsync(connection, next, bind, ServiceTelemetry.CountRefused));
         listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = GreetAsync, HandshakeTimeout = HandshakeLimit });
         listen.Use(Identify);
