@@ -45,6 +45,7 @@ Bench[] benches =
     ProgramsContest.Bench,
     StoreContest.Bench,
     PasticheBench.Bench,
+    BegatContest.Bench,
 ];
 var chosen = args.Length == 0 ? benches : [.. benches.Where(bench => args.Contains(bench.Name))];
 if (chosen.Length == 0 || args.Any(name => benches.All(bench => bench.Name != name)))

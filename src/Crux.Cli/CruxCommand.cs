@@ -18,7 +18,7 @@ internal static class CruxCommand
         var root = Build(terminal, options);
         // The arguments of these commands are users' text, in which @word is not the name of a response file.
         var parsed = root.Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
-        if (arguments.Any(argument => argument.StartsWith('@')) && PathOf(parsed).Split(' ')[0] is not ("info" or "manifest" or "run" or "exec"))
+        if (arguments.Any(argument => argument.StartsWith('@')) && PathOf(parsed).Split(' ')[0] is not ("info" or "manifest" or "run" or "exec" or "begat"))
             parsed = root.Parse(arguments);
         var configuration = new InvocationConfiguration
         {
@@ -89,6 +89,7 @@ internal static class CruxCommand
             Files.MusterCommand.Create(terminal, options),
             Files.FilesCommand.Create(terminal, options),
             S3.S3Command.Create(terminal, options),
+            new Begat.BegatCommand(options).Create(terminal),
             SimCommand.Create(terminal, options),
             CompletionCommand.Create(terminal, options),
         };

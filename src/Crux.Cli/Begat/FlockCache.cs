@@ -1,0 +1,133 @@
+using System.Text;
+using Crux.Begat;
+using Crux.Begat.Storage;
+using Crux.Cli.Files;
+using Crux.Cli.Info;
+using Crux.Node.Security;
+using Crux.Node.Systems;
+using Crux.Pastiche;
+using Crux.Store.Wire;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Crux.Cli.Begat;
+
+/// <summary>
+/// The history in group info and the outputs in pastiche. A record is the step's key and its outputs' digests, signed by the operator who built it:
+/// what comes from here may be published, so a node must not be able to forge it.
+/// </summary>
+internal sealed class FlockCache(CommandRun run, GlobalOptions options, NodeConnection node, string keyPath, OrderScrutiny scrutiny, Dictionary<string, ByteString> records) : ISharedCache, IDisposable
+{
+    private const string Prefix = "begat/", Kind = "begat v1";
+
+    /// <summary>Beyond this the oldest records go. A node holds at most 10,000 files.</summary>
+    private const int MaxOutputs = 4_000;
+    private const int MaxTransfers = 4, MaxWrites = 100;
+
+    private readonly Store.Wire.Info.InfoClient _info = new(node.Invoker);
+    private readonly OperatorKey _key = OperatorOrders.Read(keyPath);
+    private readonly SemaphoreSlim _transfers = new(MaxTransfers);
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, string[]?> _checked = [];
+
+    // Transfers run side by side, and would mix their progress lines and warnings.
+    private readonly CommandRun _quiet = new(run.Terminal with { Out = TextWriter.Null, Error = TextWriter.Null }, options, run.Parsed);
+    private int _stored;
+    private volatile bool _isStoreFailing;
+
+    /// <summary>The first thing that went wrong; null if nothing did.</summary>
+    public string? Warning { get; private set; }
+
+    private string FlockId => $"{scrutiny.Claimed.Reply.Bloc}/{scrutiny.Claimed.Reply.Flock}";
+
+    public static async Task<FlockCache> OpenAsync(CommandRun run, GlobalOptions options, NodeConnection node, CancellationToken cancellationToken)
+    {
+        var keyPath = run.Parsed.GetValue(options.OperatorKey)!;
+        var scrutiny = await node.GetScrutinyAsync(keyPath, cancellationToken);
+        var listing = await new Store.Wire.Info.InfoClient(node.Invoker).ListAllAsync(Prefix, MusterLookup.Within(node, cancellationToken));
+        return new FlockCache(run, options, node, keyPath, scrutiny, listing.Items.ToDictionary(item => item.Key[Prefix.Length..], item => item.Value));
+    }
+
+    public string[]? Find(string key)
+    {
+        lock (_gate)
+            return _checked.TryGetValue(key, out var known) ? known : _checked[key] = Verify(key);
+    }
+
+    public Task FetchAsync(string digest, string path, CancellationToken cancellationToken) =>
+        TryAsync(() => Download.SaveAsync(_quiet, node, ChecksumOf(digest), path, cancellationToken), cancellationToken);
+
+    public async Task StoreAsync(string key, string[] digests, Func<string, string> pathOf, CancellationToken cancellationToken)
+    {
+        if (Interlocked.Add(ref _stored, digests.Length) > MaxOutputs || await TryAsync(UploadAsync, cancellationToken))
+            return;
+        _isStoreFailing = true;
+
+        async Task UploadAsync()
+        {
+            if (_isStoreFailing)
+                return;
+            using var progress = new ProgressLine(_quiet.Terminal);
+            foreach (var digest in digests)
+            {
+                using var upload = await Upload.OfFileAsync(pathOf(digest), progress, cancellationToken);
+                await upload.SendAsync(_quiet, node, FileMarks.None, progress, cancellationToken);
+            }
+            var write = new Write { Key = Prefix + key };
+            lock (_gate)
+                write.Value = ByteString.CopyFrom(SignedDocument.Sign(_key, Kind, FlockId, Encoding.ASCII.GetBytes(string.Join(' ', [key, .. digests]))));
+            await _info.CommitAsync(new CommitRequest { Writes = { write } }, MusterLookup.Within(node, cancellationToken));
+        }
+    }
+
+    /// <summary>See <see cref="OutputPublisher.PublishAsync"/>.</summary>
+    public Task<string?> PublishAsync(string path, string name, CancellationToken cancellationToken) => OutputPublisher.PublishAsync(run, node, keyPath, path, name, cancellationToken);
+
+    /// <summary>Removes the oldest records beyond the limit, and the files that only they name.</summary>
+    public Task TrimAsync(CancellationToken cancellationToken) => _stored == 0 ? Task.CompletedTask : TryAsync(async () =>
+    {
+        var outputs = 0;
+        var isOld = (await _info.ListAllAsync(Prefix, MusterLookup.Within(node, cancellationToken))).Items.OrderByDescending(item => item.Revision)
+            .Select(item => (item.Key, Files: WordsOf(item.Value).Skip(1).Select(ChecksumOf).ToList())).ToLookup(it => (outputs += it.Files.Count) > MaxOutputs);
+        var releases = isOld[true].SelectMany(it => it.Files).Except(isOld[false].SelectMany(it => it.Files)).Select(sum => ReleasedFiles.Release(sum, DateTimeOffset.UtcNow));
+        foreach (var writes in releases.Select(it => new Write { Key = it.Key, Value = ByteString.CopyFrom(it.Value) }).Concat(isOld[true].Select(it => new Write { Key = it.Key })).Chunk(MaxWrites))
+            await _info.CommitAsync(new CommitRequest { Writes = { writes }, Force = true }, MusterLookup.Within(node, cancellationToken));
+    }, cancellationToken);
+
+    public void Dispose()
+    {
+        _key.Dispose();
+        _transfers.Dispose();
+    }
+
+    private static Checksum ChecksumOf(string digest) => Checksum.Parse(Digests.HexOf(digest));
+
+    private static string[] WordsOf(ByteString record) =>
+        SignedDocument.TryRead(record.Memory, out var document) && Encoding.ASCII.GetString(document.Body.Span).Split(' ') is var words && Array.TrueForAll(words, Digests.IsValid) ? words : [];
+
+    private string[]? Verify(string key)
+    {
+        if (!records.TryGetValue(key, out var record) || WordsOf(record) is not [var signedKey, .. var digests] || signedKey != key || !SignedDocument.TryRead(record.Memory, out var document))
+            return null;
+        return document.FindProblem(Kind, FlockId, signer => SignerRoles.Prove(scrutiny, keyPath, node.Believed, signer, "built this output")) is null ? digests : null;
+    }
+
+    private async Task<bool> TryAsync(Func<Task> call, CancellationToken cancellationToken)
+    {
+        await _transfers.WaitAsync(cancellationToken);
+        try
+        {
+            await call();
+            return true;
+        }
+        catch (Exception problem) when (problem is RpcException or Failure or IOException && !cancellationToken.IsCancellationRequested)
+        {
+            Warning ??= $"The flock's cache was not fully used: {(problem as RpcException)?.Status.Detail ?? problem.Message}";
+            return false;
+        }
+        finally
+        {
+            _transfers.Release();
+        }
+    }
+}
