@@ -105,13 +105,17 @@ public sealed class MonitoringTests
     private static async Task BundleAsync(RunningFlock flock)
     {
         await flock.UntilAsync(["ps", "leaky1", "--json"], output => output.Contains($"{Password} {Literal}"));
+        var (asked, clock) = (flock.Asked, (await flock.PsAsync("clock1"))[0]);
+        flock.Asked = flock.Nodes.Single(node => node.Name == clock.Node);
+        await flock.CruxAsync("exec", "clock1.0", "--", "/bin/echo", Password);
         var path = flock.Flock.Lab.Directory.In("bundle.tar.gz");
         Assert.DoesNotContain("an error", await flock.CruxAsync("bundle", "--out", path));
+        flock.Asked = asked;
         await using var tar = new TarReader(new GZipStream(File.OpenRead(path), CompressionMode.Decompress));
         var text = "";
         while (await tar.GetNextEntryAsync(cancellationToken: Cancel) is { } entry)
             text += await new StreamReader(entry.DataStream!).ReadToEndAsync(Cancel);
-        Assert.All(["exit code 3", "rack-node3", "Serving metrics at"], word => Assert.Contains(word, text));
+        Assert.All(["exit code 3", "rack-node3", "runs 'crux exec [removed]"], word => Assert.Contains(word, text));
         var keys = Regex.Matches(File.ReadAllText(flock.Asked.FlockFile) + File.ReadAllText(flock.Flock.Lab.Directory.In("lab.operator")), @"[\w+/]{24,}").Select(it => it.Value);
         Assert.All([Password, Literal, .. keys], secret => Assert.DoesNotContain(secret, text));
     }
