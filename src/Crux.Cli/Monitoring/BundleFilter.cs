@@ -11,8 +11,8 @@ internal static partial class BundleFilter
 
     private static readonly string[] UsersKeys = ["lastOutput", "statusReason", "labels", "source"];
 
-    // Each phrase is followed by an operator's arguments, the output of a check, or the text of a heartbeat.
-    [GeneratedRegex(@"(?<kept>runs 'crux exec |check exec: [^:]*: |heartbeat says \w+\. | at \S+ (changed|is (up|serving|degraded|unhealthy|draining)): ).*", RegexOptions.Singleline | RegexOptions.ExplicitCapture)]
+    // Each phrase is followed by the output of a check, or by the text of a heartbeat.
+    [GeneratedRegex(@"(?<kept>check exec: [^:]*: |heartbeat says \w+\. | at \S+ (changed|is (up|serving|degraded|unhealthy|draining)): ).*", RegexOptions.Singleline | RegexOptions.ExplicitCapture)]
     private static partial Regex UsersText { get; }
 
     public static string Clean(string text) => UsersText.Replace(text, "${kept}" + Removed);

@@ -115,7 +115,7 @@ public sealed class MonitoringTests
         var text = "";
         while (await tar.GetNextEntryAsync(cancellationToken: Cancel) is { } entry)
             text += await new StreamReader(entry.DataStream!).ReadToEndAsync(Cancel);
-        Assert.All(["exit code 3", "rack-node3", "runs 'crux exec [removed]"], word => Assert.Contains(word, text));
+        Assert.All(["exit code 3", "rack-node3", "runs 'crux exec clock1"], word => Assert.Contains(word, text));
         var keys = Regex.Matches(File.ReadAllText(flock.Asked.FlockFile) + File.ReadAllText(flock.Flock.Lab.Directory.In("lab.operator")), @"[\w+/]{24,}").Select(it => it.Value);
         Assert.All([Password, Literal, .. keys], secret => Assert.DoesNotContain(secret, text));
     }
