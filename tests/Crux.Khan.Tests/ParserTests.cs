@@ -117,10 +117,8 @@ public sealed class ParserTests
     }
 
     [Theory]
-    [InlineData("run a1 { envoy e1 }")]
-    public void Words_of_later_versions_are_refused_as_not_supported(string text) => Assert.EndsWith("is not supported yet.", Assert.Single(KhanList.Read(text).Errors).Message);
-
-    [Theory]
+    [InlineData("run a1 { envoy a1 }", "its own envoy")]
+    [InlineData("run a1 { envoy e1 sets a, }", "a key of the manifest")]
     [InlineData("run a1\nrun a1_2", "already runs 'a1'")]
     [InlineData("run a1 { update 50%, 25% }", "adds no instance")]
     [InlineData("run a1 { update 1, canary 2 }", "Only the first step")]

@@ -12,7 +12,7 @@ internal static class ApplyCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var path = UnsetVariable.Refuse(new Argument<string>("FILE") { Description = "A list; its name is the file's, without the extension" });
-        var waiting = new Waiting("everything in the list serves");
+        var waiting = new Waiting("everything in the list serves", mayForce: true);
         var command = new TaughtCommand("apply", "Makes a list what should run, in place of the list of the same name.")
         {
             Arguments = { path },

@@ -26,7 +26,7 @@ internal static class ChangeCommands
     public static Command CreateRestart(Terminal terminal, GlobalOptions options)
     {
         var service = ServiceArgument();
-        var waiting = new Waiting("all its instances are replaced");
+        var waiting = new Waiting("all its instances are replaced", mayForce: true);
         var command = new TaughtCommand("restart", "Replaces a service's instances, a quarter at a time.") { Arguments = { service }, Examples = [("crux restart web1 --wait", "each new one serves before an old one stops")] };
         waiting.AddTo(command);
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
@@ -40,7 +40,7 @@ internal static class ChangeCommands
 
     public static Command CreateRebalance(Terminal terminal, GlobalOptions options)
     {
-        var waiting = new Waiting("no instance is left to move");
+        var waiting = new Waiting("no instance is left to move", mayForce: true);
         var command = new TaughtCommand("rebalance", "Moves instances to better nodes, a few at a time.") { Examples = [("crux rebalance --wait", "after adding or undraining nodes")] };
         waiting.AddTo(command);
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
@@ -60,7 +60,7 @@ internal static class ChangeCommands
     public static Command CreateDrain(Terminal terminal, GlobalOptions options)
     {
         var node = NodeArgument();
-        var waiting = new Waiting("every process of the lists on it has exited");
+        var waiting = new Waiting("every process of the lists on it has exited", mayForce: true);
         var command = new TaughtCommand("drain", "Moves a node's instances elsewhere, and places no new ones on it.") { Arguments = { node }, Examples = [("crux node drain n2 --wait", "before maintenance")] };
         waiting.AddTo(command);
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>

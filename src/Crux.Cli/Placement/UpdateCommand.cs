@@ -16,7 +16,7 @@ internal static class UpdateCommand
     {
         var name = new Argument<string?>("API") { Description = "A service, or 'fulcrum' for the daemon on every node", Arity = ArgumentArity.ZeroOrOne };
         var to = new Option<string?>("--to") { Description = "The instance to run, which may be an older one. Default: the newest published", HelpName = "INSTANCE" };
-        var waiting = new Waiting("the update is done");
+        var waiting = new Waiting("the update is done", mayForce: true);
         var command = new TaughtCommand("update", "Rolls out a new version of a service, and reverts it if it fails.")
         {
             Arguments = { name },

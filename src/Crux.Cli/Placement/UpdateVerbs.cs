@@ -52,7 +52,7 @@ internal static class UpdateVerbs
 
     private static TaughtCommand CreateControl(Terminal terminal, GlobalOptions options, string action, string description, string purpose, string result)
     {
-        var (name, waiting) = (ChangeCommands.ServiceArgument(), new Waiting(action == "revert" ? "the earlier version is back" : "the update is done"));
+        var (name, waiting) = (ChangeCommands.ServiceArgument(), new Waiting(action == "revert" ? "the earlier version is back" : "the update is done", mayForce: true));
         var command = new TaughtCommand(action, description) { Arguments = { name }, Examples = [($"crux update {action} web1", purpose)] };
         if (action != "pause")
             waiting.AddTo(command);

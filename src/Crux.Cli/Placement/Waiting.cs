@@ -8,7 +8,8 @@ using Grpc.Core;
 namespace Crux.Cli.Placement;
 
 /// <summary>The options <c>--wait</c> and <c>--wait-timeout</c>, and the end of each command that changes intent.</summary>
-internal sealed class Waiting(string until)
+/// <param name="mayForce">Whether the command also has <c>--force</c>.</param>
+internal sealed class Waiting(string until, bool mayForce = false)
 {
     private static readonly TimeSpan DefaultLimit = TimeSpan.FromMinutes(2), LookPeriod = TimeSpan.FromMilliseconds(150);
 
@@ -16,6 +17,8 @@ internal sealed class Waiting(string until)
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(3);
 
     private readonly Option<bool> _wait = new("--wait") { Description = $"Wait until {until}; exit with 1 and the reason if that fails" };
+
+    private readonly Option<bool> _force = new("--force") { Description = "Don't wait for the approval of envoys" };
 
     private readonly Option<TimeSpan?> _limit = new("--wait-timeout")
     {
@@ -33,6 +36,8 @@ internal sealed class Waiting(string until)
     {
         command.Add(_wait);
         command.Add(_limit);
+        if (mayForce)
+            command.Add(_force);
     }
 
     public bool IsAsked(CommandRun run) => run.Parsed.GetValue(_wait) || run.Parsed.GetValue(_limit) is not null;
@@ -60,6 +65,8 @@ internal sealed class Waiting(string until)
         PlacementClient client, IntentReply reply, string done, bool waits, StateRequest watched, Func<PlacementState, WaitVerdict> judge, CancellationToken cancellationToken)
     {
         var run = client.Run;
+        if (run.Parsed.GetValue(_force))
+            await client.Calls.ForceAsync(watched, client.Options(cancellationToken));
         run.Answer(() => new ChangeJson(reply.Changed, reply.Revision, Done: false, []), terminal => terminal.Out.WriteLine(new Cell(done).Text));
         foreach (var warning in reply.Warnings)
             run.Warn(warning);

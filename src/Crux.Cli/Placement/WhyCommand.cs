@@ -23,7 +23,7 @@ internal static class WhyCommand
             run.Answer(
                 () => new ExplanationJson(
                     service.Name, service.List, service.Instance, service.Statement, service.Wanted, service.Ready, service.Unplaced, state.Nodes, RuleEffectJson.Of(service.Rules),
-                    service.WaitsFor, service.Refusal, InstanceJson.Of(state.Instances)),
+                    service.WaitsFor, service.Refusal, InstanceJson.Of(state.Instances), new(service.EnvoyValues)),
                 screen => Write(screen, state, service));
             run.Warn(state.Holding);
             run.Warn(RolloutText.Refusal(service) ?? "");
@@ -44,6 +44,8 @@ internal static class WhyCommand
         foreach (var rule in service.Rules)
             table.Add($"{rule.Removed}", $"{left = Math.Max(0, left - rule.Removed)}", rule.Rule);
         table.Write(terminal);
+        foreach (var (key, value) in service.EnvoyValues)
+            terminal.Out.WriteLine(new Cell($"Its envoy has set {key}={value}").Text);
         if (service.WaitsFor.Length > 0)
             terminal.Out.WriteLine("\n" + new Cell($"It waits for {service.WaitsFor.TrimEnd('.')}.").Text);
         else if (service is { Refusal.Length: > 0, Unplaced: 0 })

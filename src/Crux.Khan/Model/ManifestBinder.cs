@@ -23,9 +23,11 @@ public sealed class ManifestBinder(Service service, IReadOnlyDictionary<string, 
         Preferences = [.. service.Preferences.Select(it => it.Set is null ? it : it with { Set = Bind(it.Set) })],
     };
 
-    /// <summary>The text with each <c>${manifest.KEY}</c> as a literal, so that a value is never read as a template.</summary>
+    /// <summary>The text with each <c>${manifest.KEY}</c> as a literal, so that a value is never read as a template. The envoy's keys stay variables.</summary>
     public TemplateText Bind(TemplateText text) => new([.. text.Parts.Select(part =>
-        part.IsVariable && part.Text.StartsWith(TemplateText.ManifestPrefix, StringComparison.Ordinal) ? (Read(part.Text[TemplateText.ManifestPrefix.Length..]), false) : part)]);
+        part.IsVariable && part.Text.StartsWith(TemplateText.ManifestPrefix, StringComparison.Ordinal) && part.Text[TemplateText.ManifestPrefix.Length..] is var key && !service.Program.EnvoyKeys.Contains(key)
+            ? (Read(key), false)
+            : part)]);
 
     private Count Bind(Count count)
     {

@@ -36,6 +36,12 @@ public sealed record ProgramSettings
     /// <summary>Whether two instances must never run at once.</summary>
     public bool IsExclusive { get; init; }
 
+    /// <summary>The service that approves this one's starts and stops.</summary>
+    public string? Envoy { get; init; }
+
+    /// <summary>The keys of the manifest that the envoy may set.</summary>
+    public IReadOnlyList<string> EnvoyKeys { get; init; } = [];
+
     /// <summary>How a new version replaces the running one.</summary>
     public UpdatePolicy Update { get; init; } = new();
 

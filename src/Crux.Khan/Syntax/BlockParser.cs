@@ -8,10 +8,11 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
 {
     private const int MaxPorts = 16, MaxVariables = 256, MaxCores = 1_024, MaxRetries = 1_000;
     private const long MinMemoryBytes = 4 << 20;
+    private const string EnvoyExample = "envoy dbenvoy1 sets primary, peers";
     private const string ExecExample = "exec \"/usr/bin/python3\" \"-m\" \"http.server\" \"${port.http}\"";
 
     public static readonly string[] Settings =
-        ["exec", "args", "image", "port", "check", "env", "volume", "file", "on", "uses", "cpu", "memory", "restart", "retry", "stop", "exclusive", "update", "deadline", "follow"];
+        ["exec", "args", "image", "port", "check", "env", "volume", "file", "on", "uses", "cpu", "memory", "restart", "retry", "stop", "exclusive", "update", "deadline", "follow", "envoy"];
 
     private static readonly string[] CheckKinds = ["http", "tcp", "grpc", "exec"];
 
@@ -50,9 +51,7 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
     private void Setting()
     {
         var word = tokens.Next;
-        if (word.Is("envoy"))
-            throw TokenReader.NotSupported(word, word.Quoted);
-        if (isJob && (word.Is("restart") || word.Is("update")))
+        if (isJob && (word.Is("restart") || word.Is("update") || word.Is("envoy")))
             throw new SyntaxException(word, $"A job has no {word.Quoted} setting.", "Remove it. 'retry 3' starts a failed job again, and each run uses the newest statement.");
         if (!isJob && word.Is("retry"))
             throw new SyntaxException(word, "Only a job has 'retry'.", "Use 'restart on-failure', or start the statement with 'once'.");
@@ -82,6 +81,7 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
             "deadline" when isJob => _program with { RunLimit = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(30), "from 1s to 30d") },
             "deadline" => _program with { Update = _program.Update with { Deadline = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(1), "from 1s to 1d") } },
             "follow" => _program with { Update = _program.Update with { Follows = true } },
+            "envoy" => _program with { Envoy = _values.ServiceName(EnvoyExample).Api, EnvoyKeys = EnvoyKeys() },
             _ => _program with { IsExclusive = true },
         };
         if (!tokens.AtLineEnd && !tokens.Next.Is("}"))
@@ -158,6 +158,14 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
             throw new SyntaxException(name, $"A service has at most {MaxVariables} environment variables.", "Remove some.");
         tokens.Expect("=", Example);
         return (name.Text, tokens.Next.Kind == TokenKind.Number ? new TemplateText([(tokens.Take().Text, false)]) : _values.Template("a value in quotes", Example, mayBeSecret: true));
+    }
+
+    private List<string> EnvoyKeys()
+    {
+        var keys = new List<string>();
+        while (tokens.TryTake(keys.Count == 0 ? "sets" : ","))
+            keys.Add(tokens.Expect(TokenKind.Word, "a key of the manifest", EnvoyExample).Text);
+        return keys;
     }
 
     private int Cpu()

@@ -23,6 +23,8 @@ internal static class ListChecker
                 tokens.Report(name, $"Line {byName[service.Name].Name.Line} already runs '{service.Name}'.", "Keep one statement for each api, and use a count for more instances.");
             if (service.Program.Update.Follows && (service.Instance is not null || service.Program.IsInstalled))
                 tokens.Report(name, $"'{service.Name}' can't follow what is published, because it names a version or an installed program.", $"Remove 'follow', or write 'run {service.Name}' with no absolute 'exec'.");
+            if (service.Program.Envoy == service.Name)
+                tokens.Report(name, $"'{service.Name}' can't be its own envoy.", "Run the envoy as a service of its own.");
             if (service.Program.IsExclusive && (service.On is not null || service.Min > 1 || service.Count is not Count.Number { Value: <= 1 }))
                 tokens.Report(name, $"'{service.Name}' is exclusive, so it has only one instance.", "Remove its count or its 'on'; use 'where' to choose nodes.");
         }

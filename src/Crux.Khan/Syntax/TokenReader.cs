@@ -89,7 +89,4 @@ internal sealed class TokenReader(List<Token> all)
         };
         return new(Next, $"Expected {what}, found {Next.Quoted}.", suggestion);
     }
-
-    /// <summary>The error for a word of a later version.</summary>
-    public static SyntaxException NotSupported(Token at, string what) => new(at, $"{what} is not supported yet.", "Remove it; docs/khan.md lists what this version supports.");
 }

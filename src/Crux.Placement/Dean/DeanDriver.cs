@@ -1,6 +1,7 @@
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket;
+using Crux.Placement.Envoy;
 using Crux.Placement.Lists;
 using Crux.Placement.Proctor;
 using Crux.Store.Manifests;
@@ -81,6 +82,7 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
         {
             change();
             _picket.Stage(machine.Stages());
+            node.Get<ManifestSystem>().EnvoyValues = [.. EnvoyValues.Of(machine.Share?.Stored)];
         }
         _wakeup.Set();
         Changed.Set();
@@ -165,6 +167,7 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
 
     private async Task<InstanceSpec> RevealAsync(InstanceSpec spec, CancellationToken cancellationToken)
     {
+        spec = EnvoyValues.Bind(spec, machine.Share?.Stored);
         if (spec.Secrets.Count == 0 || machine.Share?.Stored is not { } share || share.Assignments.FirstOrDefault(it => it.Spec.Id == spec.Id) is not { } stored)
             return spec;
         // Its files may have changed meanwhile, together with the manifest.

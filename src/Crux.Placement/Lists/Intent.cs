@@ -41,6 +41,12 @@ internal sealed record Intent
     /// <summary>By volume id, with the same rules as <see cref="Jobs"/>.</summary>
     public ImmutableDictionary<string, VolumeBinding> Volumes { get; init; } = [];
 
+    /// <summary>By application, with the same rules as <see cref="Jobs"/>.</summary>
+    public ImmutableDictionary<string, EnvoyRecord> Envoys { get; init; } = [];
+
+    /// <summary>The applications whose envoy is skipped, and whether only for moves.</summary>
+    public ImmutableDictionary<string, bool> Forced { get; init; } = [];
+
     /// <summary>What the rollouts refer to, by hash.</summary>
     public ImmutableDictionary<string, Document> Documents { get; init; } = [];
 
@@ -88,7 +94,7 @@ internal sealed record Intent
         var known = Services.Select(service => service.Name).ToHashSet();
         return
             from service in Services
-            from other in service.Statement.PlacedAfter().Union(service.Statement.After.Select(it => it.Service)).Union(service.Called)
+            from other in service.Statement.PlacedAfter().Union(service.Statement.After.Select(it => it.Service)).Union(service.Called).Append(service.Statement.Program.Envoy).OfType<string>()
             where !known.Contains(other)
             select $"'{service.Name}' of the list '{service.List}' depends on '{other}', which no list runs.";
     }
@@ -115,6 +121,8 @@ internal sealed record Intent
             IntentKeys.Jobs => this with { Jobs = Set(Jobs, name, value, JobRecord.Parser) },
             IntentKeys.JobRequests => this with { JobRequests = value is null ? JobRequests.Remove(name) : JobRequests.SetItem(name, revision) },
             IntentKeys.Volumes => this with { Volumes = Set(Volumes, name, value, VolumeBinding.Parser) },
+            IntentKeys.Envoys => this with { Envoys = Set(Envoys, name, value, EnvoyRecord.Parser) },
+            IntentKeys.Forced => this with { Forced = value is null ? Forced.Remove(name) : Forced.SetItem(name, value.Length > 0) },
             IntentKeys.Updates => this with { Updates = Set(Updates, name, value) },
             IntentKeys.Documents => this with { Documents = Set(Documents, name, value) },
             IntentKeys.Rollouts => this with { Rollouts = value is null ? Rollouts.Remove(name) : Rollouts.SetItem(name, StoredRollout.Read(value, revision)) },

@@ -44,6 +44,12 @@ internal static class IntentKeys
     /// <summary>Followed by a hash: proctor's copy of a signed document that a rollout needs.</summary>
     public const string Documents = Prefix + "documents/";
 
+    /// <summary>Followed by a service's name; the value is an <see cref="EnvoyRecord"/>.</summary>
+    public const string Envoys = Prefix + "envoys/";
+
+    /// <summary>Followed by a service's name. It exists until the changes that skip the envoy are done; a value that is not empty limits them to moves.</summary>
+    public const string Forced = Prefix + "forced/";
+
     /// <summary>Exists while a rebalance is asked for.</summary>
     public const string Rebalance = Prefix + "rebalance";
 

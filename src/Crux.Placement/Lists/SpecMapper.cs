@@ -41,6 +41,7 @@ internal sealed class SpecMapper(ManifestBinder binder)
         Job = program.IsJob,
         Retries = program.Retries,
         StopSignal = program.StopSignal,
+        EnvoyKeys = { program.EnvoyKeys },
     };
 
     /// <summary>A copy of <paramref name="spec"/> with the plaintext of its secrets.</summary>

@@ -76,6 +76,15 @@ internal sealed class IntentWriter(NodeContext node)
         throw PlacementFault.Refused("The update kept changing, so nothing was written. Try again.");
     }
 
+    public async Task<IntentReply> ForceAsync(StateRequest request, CancellationToken cancellationToken)
+    {
+        var (reply, onlyMoves) = (new IntentReply(), request.Service.Length + request.List.Length == 0);
+        var steered = new Catalog(await ReadAsync(cancellationToken), Signatures.Of(node)).Services.Values.SelectMany(it => it.Runnable.Append(it.Requested)).Where(it => it.Statement.Program.Envoy is not null);
+        foreach (var name in steered.Where(it => onlyMoves || request.Service == it.Name || request.Service == it.Instance || request.List == it.List).Select(it => it.Name).Distinct())
+            reply = await WriteAsync(IntentKeys.Forced + name, onlyMoves ? "moves"u8.ToArray() : [], cancellationToken);
+        return reply;
+    }
+
     public async Task<IntentReply> GetRevisionAsync(string name, CancellationToken cancellationToken)
     {
         var listing = await ListAsync(cancellationToken);

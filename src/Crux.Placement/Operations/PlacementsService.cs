@@ -19,6 +19,8 @@ internal sealed class PlacementsService(NodeContext node) : Placements.Placement
 
     public override Task<IntentReply> GetRevision(NameRequest request, ServerCallContext context) => _intent.GetRevisionAsync(request.Name, context.CancellationToken);
 
+    public override Task<IntentReply> Force(StateRequest request, ServerCallContext context) => _intent.ForceAsync(request, context.CancellationToken);
+
     public override Task<IntentReply> Delete(NameRequest request, ServerCallContext context) => _intent.DeleteAsync(request.Name, context.CancellationToken);
 
     public override Task<IntentReply> Restart(NameRequest request, ServerCallContext context) => _intent.RestartAsync(request.Name, context.CancellationToken);

@@ -1,4 +1,5 @@
 using Crux.Node.Systems;
+using Crux.Placement.Envoy;
 using Crux.Placement.Lists;
 using Crux.Store;
 using Grpc.Core;
@@ -19,11 +20,13 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
     private readonly Wakeup _wakeup = new(node.Clock.Time);
     private readonly Wakeup _balanced = new(node.Clock.Time);
     private readonly Wakeup _stepped = new(node.Clock.Time);
-    private bool _hasEnded;
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _balancedRevision;
 
     /// <summary>The highest epoch that a dean has reported. If it is above this one, this proctor is outdated, or the store was replaced.</summary>
     public ulong HighestEpoch { get; private set; }
+
+    public Task Ended => _ended.Task;
 
     /// <summary>A paused node still sees itself lead when it goes on; the leader's lease tells the truth.</summary>
     private bool IsFenced => node.Clock.Now() < node.View.FencedUntil;
@@ -39,7 +42,7 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
         {
             lock (_gate)
             {
-                _hasEnded = true;
+                _ended.SetResult();
                 foreach (var dean in _deans.Values)
                     dean.Close();
             }
@@ -52,7 +55,7 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
         var connection = new DeanConnection(node.Clock.Time);
         lock (_gate)
         {
-            if (_hasEnded)
+            if (Ended.IsCompleted)
                 return;
             Drop(dean);
             _deans[dean] = connection;
@@ -91,6 +94,13 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
         lock (_gate)
             preview = new PlanPreview(machine, request, node.Clock.Now());
         return preview.Compute();
+    }
+
+    public void ChangeEnvoys(Action<EnvoyBoard, Instant> change)
+    {
+        lock (_gate)
+            machine.ChangeEnvoys(board => change(board, node.Clock.Now()));
+        _wakeup.Set();
     }
 
     public bool Runs(NodeId host, string service)

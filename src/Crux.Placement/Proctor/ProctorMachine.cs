@@ -1,6 +1,7 @@
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
 using Crux.Machines.Registry;
+using Crux.Placement.Envoy;
 using Crux.Placement.Jobs;
 using Crux.Placement.Lists;
 using Crux.Placement.Rollouts;
@@ -28,6 +29,7 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
     private readonly SortedDictionary<NodeId, NodeRecord> _nodes = [];
     private readonly LeaseBook _leases = new(epoch == 1 ? began : began + LeaseBook.Expiry);
     private readonly RefusalBook _refusals = new();
+    private readonly EnvoyBoard _envoys = new();
     private readonly Instant _began = began;
     private Instant _lastArrival = began;
     private Instant _nextStep = began;
@@ -90,6 +92,12 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
         return _leases.Grant(node, now);
     }
 
+    public void ChangeEnvoys(Action<EnvoyBoard> change)
+    {
+        change(_envoys);
+        _nextStep = Instant.Zero;
+    }
+
     public void Disconnected(NodeId from, Instant now)
     {
         if (_nodes.TryGetValue(from, out var node))
@@ -108,7 +116,7 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
         Reconcile(NoteRefusals(now), now);
         if (IsHolding)
             return [];
-        _nextStep = _nodes.Values.Select(node => node.AwaySince + Grace ?? Instant.Never).Append(_refusals.NextExpiry(now)).Append(Rollouts.Due)
+        _nextStep = _nodes.Values.Select(node => node.AwaySince + Grace ?? Instant.Never).Append(_refusals.NextExpiry(now)).Append(Rollouts.Due).Append(now + _envoys.Wait ?? Instant.Never)
             .Concat(Services.OfType<JobStep>().Select(job => now + job.Wait ?? Instant.Never)).Min();
         var (composer, shares) = (new ShareComposer(Catalog, Services), new List<(NodeId, Share)>());
         foreach (var node in _nodes.Values.Where(node => node.AwaySince is null))
@@ -186,7 +194,7 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
         var moves = Intent.Rebalance == 0 || isRolling ? 0 : Math.Max(0, MaxRebalanceMoves - replacing);
         var plans = Planner.Plan(InputFor([.. Catalog.Effective], now) with { MaxRebalanceMoves = moves });
         var volumes = new VolumeBook(Intent, _nodes);
-        var isJob = FactsOf(plans, instances, refused, volumes, now).ToLookup(facts => facts.Service.IsJob);
+        var isJob = FactsOf(plans, instances, refused, volumes, now).Select(facts => _envoys.Gate(facts, now)).ToLookup(facts => facts.Service.IsJob);
         var jobs = isJob[true].Select(facts => new JobStep(facts, unixMsOf(now))).ToList();
         (Planned, Services) = (Intent, [.. Rollouts.Step(Catalog, isJob[false], next => FindMisfit(next, instances[next.Name], now), IsHolding, now), .. jobs]);
         TakenRevision = Catalog.Services.Values.Any(service => service.HasRequest) ? TakenRevision : Intent.Revision;
@@ -203,9 +211,11 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
             service.Stages.ForEach(it => _nodes[it.Instance.Node].SetTraffic(it.Instance.Assignment, TrafficOf(it.Stage, service.Plan)));
             service.Starts.ForEach(it => _nodes[it.Slot.Node].Assign(NewAssignment(it.Version, it.Slot.Index), TrafficOf(it.Stage, service.Plan)));
         }
+        var ofEnvoys = _envoys.Conclude(Catalog, Runs, now);
         Transaction = Rollouts.Transaction ?? RolloutWrites.Of(Intent,
         [
             .. volumes.Writes(),
+            .. ofEnvoys,
             .. jobs.Where(job => job.Change is not null).Select(job => (IntentKeys.Jobs + job.Service.Name, job.Change.ToByteArray())),
             .. JobCalendar.FindUnused(Intent).Select(key => (key, default(byte[]))),
         ]);

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Crux.Node.Bootstrap;
 using Crux.Node.Systems;
+using Crux.Placement.Envoy;
 using Crux.Placement.Lists;
 using Crux.Placement.Muster;
 using Crux.Placement.Operations;
@@ -30,6 +31,8 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
 
     public IReadOnlyList<ServiceDescriptor> OperatorServices => [Placements.Descriptor];
 
+    public IReadOnlyList<ServiceDescriptor> ProcessServices => [Protos.Apps.Envoys.Descriptor];
+
     /// <summary>Makes the system, and tells manifests and muster what the lists run.</summary>
     public static ProctorSystem Create(NodeContext node)
     {
@@ -42,9 +45,17 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
 
     public void AddServices(IServiceCollection services) => services.AddSingleton(this);
 
-    public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<PlacementsService>();
+    public void MapOperatorServices(IEndpointRouteBuilder routes)
+    {
+        routes.MapGrpcService<PlacementsService>();
+        routes.MapGrpcService<EnvoysService>();
+    }
 
-    public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<ProctorPeersService>();
+    public void MapPeerServices(IEndpointRouteBuilder routes)
+    {
+        routes.MapGrpcService<ProctorPeersService>();
+        routes.MapGrpcService<EnvoyPeersService>();
+    }
 
     public async IAsyncEnumerable<Standing> FollowBootAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {

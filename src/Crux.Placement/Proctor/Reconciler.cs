@@ -42,8 +42,11 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
             var kept = Plan.Unplaced > 0 && (!isCounted || index < Plan.Wanted)
                 ? facts.At(index).Where(instance => !facts.IsNew(instance) || (isCounted && facts.IsDraining(instance.Node))).MinBy(instance => instance.Stage)
                 : null;
-            Retire(facts.At(index), instance => instance == kept);
+            var isHeld = kept is null && facts.Envoy?.PermitsStop(index) == false;
+            Retire(facts.At(index), instance => isHeld || instance == kept);
         }
+        if (facts.Envoy is { IsAwaited: true } envoy)
+            WaitsFor = envoy.WaitsFor;
     }
 
     private void Promote(Slot slot, PlacedInstance current)
@@ -68,6 +71,8 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
             obstacle ??= $"{facts.Nodes[slot.Node].Inventory.Name} to fetch its files. {facts.FetchResult(slot.Node)}".TrimEnd();
         if (!_changesExclusive && old.Exists(instance => instance.IsServing) && _unavailable >= (wave?.Size ?? UpdatePolicy.Quarter.SizeOf(Plan.Wanted)))
             obstacle ??= "its other instances to serve, before more are replaced";
+        if (obstacle is null && facts.Envoy?.Permits(slot.Index) == false)
+            obstacle = facts.Envoy.WaitsFor;
         if (obstacle is not null)
         {
             WaitsFor = obstacle;
@@ -87,6 +92,8 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
     {
         var old = facts.At(slot.Index).Where(instance => !facts.IsNew(instance) && !IsSpare(instance)).ToList();
         var kept = old.Where(instance => !facts.IsDraining(instance.Node)).MaxBy(instance => (instance.IsReady, instance.Node == slot.Node));
+        if (kept is null && facts.Envoy?.Permits(slot.Index) == false)
+            return;
         Retire(facts.At(slot.Index), instance => instance == kept || (kept is not { IsReady: true } && old.Contains(instance)));
         if (kept is null && fallback is { Statement.Program.IsExclusive: false } && !Plan.Service.Program.IsExclusive && facts.At(slot.Index).Where(facts.IsNew).All(CanStop)
             && facts.Volumes.Claim(slot, fallback) is null)

@@ -1,5 +1,6 @@
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
+using Crux.Placement.Envoy;
 using Crux.Placement.Lists;
 using Crux.Placement.Rollouts;
 using Crux.Placement.Volumes;
@@ -22,6 +23,9 @@ internal sealed record ServiceFacts(Intent Intent, ServiceVersions Versions, Ser
     public required Dictionary<NodeId, string> Refusals { get; init; }
 
     public required VolumeBook Volumes { get; init; }
+
+    /// <summary>Null for a service without an envoy.</summary>
+    public EnvoyGate? Envoy { get; init; }
 
     /// <summary>Whether a node has just refused the version before the effective one.</summary>
     public bool IsPreviousRefused { get; init; }

@@ -1,3 +1,4 @@
+using Crux.Placement.Envoy;
 using Crux.Placement.Lists;
 using Crux.Placement.Rollouts;
 
@@ -23,6 +24,11 @@ internal sealed class ShareComposer
         var duties = new Duties
         {
             Traffic = { node.Traffic },
+            EnvoyValues =
+            {
+                node.Assigned.Values.Select(assignment => assignment.Service).Distinct()
+                    .SelectMany(service => _catalog.Intent.Envoys.GetValueOrDefault(service)?.Values.Select(it => (EnvoyValues.KeyOf(service, it.Key), it.Value)) ?? []).ToDictionary(),
+            },
             Watch = { _watched },
             Fetch = { Checksums(_fetched[node.Id]) },
             Keep = { Checksums(node.Assigned.Values.SelectMany(VersionsOf).SelectMany(service => service.Checksums)) },

@@ -47,6 +47,7 @@ internal static class StateView
         Rules = { RulesOf(service.Plan) },
         WaitsFor = service.WaitsFor,
         Refusal = refusal,
+        EnvoyValues = { machine.Planned.Envoys.GetValueOrDefault(service.Service.Name)?.Values ?? [] },
         Job = (service as JobStep)?.State,
         RefusedChange = RecordOf(machine, service)?.Refusal ?? "",
         Rollout = machine.Rollouts.StateOf(service.Service.Name) is { } rollout ? new RolloutState(rollout) { History = { withHistory ? RecordOf(machine, service)!.History : [] } } : null,

@@ -62,7 +62,7 @@ internal sealed class RolloutTracker
         var passesAt = wave is { IsFull: true } && wave.Approved.Count < facts.Plan.Slots.Count ? PassesAt(facts, record, wave, now) : Instant.Never;
         var needsPromotion = facts.Policy.StepOf(record.Wave).NeedsPromotion && wave?.OnTrial.Count > 0;
         var fault = FindFault(facts, step);
-        var isOverdue = IsOverdue(facts, (record.Wave, ladder.Rungs.Sum()), isExcused: isHolding || record.Paused || passesAt != Instant.Never, now);
+        var isOverdue = IsOverdue(facts, (record.Wave, ladder.Rungs.Sum()), isExcused: isHolding || record.Paused || facts.Envoy?.HasPermitted == true || passesAt != Instant.Never, now);
         if (isOverdue && fault is not null && record.IsGuarded)
             _failure ??= fault with { Reason = $"no progress for {facts.Policy.Deadline.TotalSeconds:0} s: {fault.Reason}" };
         MeasureGaps(facts, step, now);
@@ -100,6 +100,8 @@ internal sealed class RolloutTracker
     {
         if (facts.Instances.LastOrDefault(it => facts.IsNew(it) && it.State != InstanceStates.Unknown && (!it.IsReady || TrialJudge.Hangs(it))) is { } slow)
             return facts.Blame(slow, slow.IsReady ? "has not answered all of its first calls" : $"is {slow.State}{(slow.Report?.Status.Reason is { Length: > 0 } reason ? $": {reason}" : "")}");
+        if (facts.Envoy is { IsAwaited: true })
+            return null;
         if (step.WaitsFor.Length > 0)
             return new RolloutFailure($"it waits for {step.WaitsFor.TrimEnd('.')}");
         return facts.Plan.Unplaced > 0 ? new RolloutFailure($"no node can take {facts.Plan.Unplaced} of its instances") : null;
@@ -107,6 +109,8 @@ internal sealed class RolloutTracker
 
     private string FindDelay(ServiceFacts facts)
     {
+        if (facts.Envoy is { IsAwaited: true } envoy)
+            return $"it waits for {envoy.WaitsFor.TrimEnd('.')}";
         if (facts.Instances.FirstOrDefault(it => it.State == InstanceStates.Unknown) is { } away)
             return $"{facts.Nodes[away.Node].Inventory.Name} is away";
         if (facts.Leaving.Count > 0)

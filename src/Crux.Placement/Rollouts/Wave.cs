@@ -10,7 +10,7 @@ namespace Crux.Placement.Rollouts;
 /// <param name="Size">How many may be replaced at a time.</param>
 internal sealed record Wave(HashSet<int> Approved, HashSet<int> OnTrial, int Size, Acknowledgements Reeves)
 {
-    private enum Rank { Active, Started, Exclusive, NotServing, Superseded, Other, Moving }
+    private enum Rank { Active, Started, Permitted, Exclusive, NotServing, Superseded, Other, Moving }
 
     /// <summary>What replaces a lost instance outside the wave; null if nothing does.</summary>
     public ListedService? Fallback { get; init; }
@@ -43,6 +43,7 @@ internal sealed record Wave(HashSet<int> Approved, HashSet<int> OnTrial, int Siz
         var present = facts.At(index).ToList();
         return present.Exists(it => facts.IsNew(it) && it.Stage == TrafficStage.Active) ? Rank.Active
             : present.Exists(it => facts.IsNew(it) && !facts.IsDraining(it.Node)) ? Rank.Started
+            : facts.Envoy?.IsOpen(index) == true ? Rank.Permitted
             : present.Exists(it => it.Assignment.Exclusive) ? Rank.Exclusive
             // Last, because a trial would keep the old instance on its node.
             : present.Exists(it => facts.IsDraining(it.Node) || it.State == InstanceStates.Unknown) ? Rank.Moving

@@ -26,6 +26,19 @@ public sealed class ManifestSystem : INodeSystem
     /// <summary>Whether an application is placed on a node, which then gets its secrets. Called on the flock's leader, from any thread. Default: nothing is placed.</summary>
     public Func<NodeId, string, bool> RunsApplication { get => Delivery.RunsApplication; set => Delivery.RunsApplication = value; }
 
+    /// <summary>What envoys have set for the applications on this node. It overrides their manifests. One thread at a time may set it.</summary>
+    public IReadOnlyList<(string App, string Key, string Value)> EnvoyValues
+    {
+        get;
+        set
+        {
+            if (value.SequenceEqual(field))
+                return;
+            field = value;
+            Mirror.Changed.Raise();
+        }
+    } = [];
+
     /// <inheritdoc/>
     public IReadOnlyList<ServiceDescriptor> OperatorServices => [ManifestAdmin.Descriptor];
 

@@ -43,18 +43,24 @@ internal sealed class SettingsService(ManifestSystem system, NodeContext node, I
 
     private async Task OfferAsync(AppCaller caller, SettingsReader reader, ServerCallContext context, CancellationToken cancellationToken)
     {
-        (byte[]? Document, FollowReply Reply) told = (null, new());
+        (byte[]? Document, object? OfEnvoys, FollowReply Reply) told = (null, null, new());
         while (true)
         {
             var change = system.Mirror.Changed.Next;
             var (document, problem) = system.Mirror.Find(caller.App);
-            if (told.Reply.Values is null || document != told.Document)
+            var ofEnvoys = system.EnvoyValues;
+            if (told.Reply.Values is null || document != told.Document || ofEnvoys != told.OfEnvoys)
             {
                 problem ??= names.FindProblem(context, caller.Name) ?? caller.FindBan(rules.Current, node.Facts.Id);
                 var reply = problem is null ? await ReadAsync(caller.App, document!, ProcessCaller.IsInstanceOrOwner(context), cancellationToken) : new FollowReply { Problem = problem };
+                foreach (var (_, key, value) in ofEnvoys.Where(it => it.App == caller.App))
+                {
+                    reply.Values?.Values.Remove(reply.Values.Values.Keys.FirstOrDefault(other => ManifestRules.KeyComparer.Equals(key, other)) ?? "");
+                    reply.Values?.Values.Add(ManifestRules.PathOf(key), value);
+                }
                 if (!reply.Equals(told.Reply))
                     await reader.Outbox.Writer.WriteAsync(reply, cancellationToken);
-                told = (document, reply);
+                told = (document, ofEnvoys, reply);
             }
             await Signal.WaitAsync(change, told.Reply.Values is null ? RetryPause : Timeout.InfiniteTimeSpan, node.Clock, cancellationToken);
         }

@@ -26,7 +26,7 @@ public sealed class BegatCommandTests : IAsyncDisposable
     {
         await _flock.StartAsync(1);
         await _flock.SealAsync();
-        var info = _flock[0].GetSystem<IGroupInfo>();
+        var info = _flock[1].GetSystem<IGroupInfo>();
         await info.WhenCreatedAsync(Cancel);
         Assert.Contains("was not published", await BuildAsync("first", "hello", "--local"));
         Assert.EndsWith("0 built, 0 fetched, 2 current. Published web1_1.\n", await BuildAsync("first", "hello"));
@@ -49,7 +49,7 @@ public sealed class BegatCommandTests : IAsyncDisposable
         var folder = Directory.CreateDirectory(Path.Join(_flock.Folder, machine)).FullName;
         File.WriteAllText(Path.Join(folder, "Begatfile"), Rules, Encoding.Unicode);
         File.WriteAllText(Path.Join(folder, "text"), text);
-        var run = await Transcript.OfAsync(["begat", "-C", folder, "--socket", _flock[0].SocketPath, "--operator-key", _flock.KeyPath, "--timeout", "1m", .. more]);
+        var run = await Transcript.OfAsync(["begat", "-C", folder, "--socket", _flock[1].SocketPath, "--operator-key", _flock.KeyPath, "--timeout", "1m", .. more]);
         Assert.True(run.Code == ExitCode.Ok, $"{run}");
         return run.Out;
     }
