@@ -50,7 +50,7 @@ public sealed class BegatCommandTests : IAsyncDisposable
         File.WriteAllText(Path.Join(folder, "Begatfile"), Rules, Encoding.Unicode);
         File.WriteAllText(Path.Join(folder, "text"), text);
         var run = await Transcript.OfAsync(["begat", "-C", folder, "--socket", _flock[1].SocketPath, "--operator-key", _flock.KeyPath, "--timeout", "1m", .. more]);
-        Assert.True(run.Code == ExitCode.Ok, $"{run}");
+        Assert.True(run.Code == ExitCode.Ok, run.Out + run.Error);
         return run.Out;
     }
 }
