@@ -8,7 +8,7 @@ namespace Crux.Begat;
 public sealed partial class Sandbox(string root, bool mayUseBubblewrap)
 {
     /// <summary>Only the end of a longer output is kept.</summary>
-    private const int MaxOutputBytes = 1 << 20;
+    internal const int MaxOutputBytes = 1 << 20;
     private const int KillSignal = 9;
 
     /// <summary>The same for every recipe on every machine, because compilers write their working directory into what they make.</summary>
@@ -24,6 +24,13 @@ public sealed partial class Sandbox(string root, bool mayUseBubblewrap)
     /// <summary>The path of a program on PATH; null if there is none.</summary>
     internal static string? FindProgram(string name) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
 
+    /// <summary>Bubblewrap's options for a recipe in a folder that has <c>work</c> and <c>tmp</c>.</summary>
+    internal static string[] OptionsFor(BuildStep step, string folder, params string[] mounts) =>
+    [
+        "--ro-bind", "/", "/", .. mounts, "--dev", "/dev", "--proc", "/proc", "--bind", folder + "/tmp", "/tmp", "--bind", folder, Inside, "--chdir", Inside + "/work",
+        "--die-with-parent", "--unshare-pid", step.Rule.HasNetwork ? "--unshare-ipc" : "--unshare-net",
+    ];
+
     [LibraryImport("libc", EntryPoint = "kill")]
     private static partial int Kill(int pid, int signal);
 
@@ -31,11 +38,7 @@ public sealed partial class Sandbox(string root, bool mayUseBubblewrap)
     {
         var (temporary, log) = (Directory.CreateDirectory(Path.Combine(folder, "tmp")).FullName, Path.Combine(folder, "log"));
         File.WriteAllText(Path.Combine(folder, "recipe"), "exec </dev/null >../log 2>&1; " + step.Script);
-        string[] wrapper = _bubblewrap.Value is not { } bubblewrap ? [] :
-        [
-            bubblewrap, "--ro-bind", "/", "/", "--tmpfs", root, "--dev", "/dev", "--proc", "/proc", "--bind", temporary, "/tmp", "--bind", folder, Inside, "--chdir", Inside + "/work",
-            "--die-with-parent", "--unshare-pid", step.Rule.HasNetwork ? "--unshare-ipc" : "--unshare-net",
-        ];
+        string[] wrapper = _bubblewrap.Value is { } bubblewrap ? [bubblewrap, .. OptionsFor(step, folder, "--tmpfs", root)] : [];
         var info = new ProcessStartInfo("setsid", [.. wrapper, "/bin/sh", "-e", "../recipe", .. step.Arguments]) { WorkingDirectory = Path.Combine(folder, "work"), RedirectStandardError = true };
         foreach (var name in info.Environment.Keys.Except(["PATH", .. step.Rule.Passed]).ToList())
             info.Environment.Remove(name);

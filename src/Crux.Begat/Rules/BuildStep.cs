@@ -53,5 +53,8 @@ public sealed class BuildStep
     /// <summary>The api or instance as which its first output is published; null if it isn't.</summary>
     public string? PublishAs => Rule.PublishAs;
 
+    /// <summary>Whether it reads this machine's environment, and so can't run on another.</summary>
+    public bool IsLocal => Rule.Passed.Count > 0;
+
     internal Rule Rule { get; }
 }

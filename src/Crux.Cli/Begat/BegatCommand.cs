@@ -10,7 +10,7 @@ namespace Crux.Cli.Begat;
 /// <summary><c>crux begat</c>: builds the targets of a Begatfile, alone or with a flock's cache.</summary>
 internal sealed class BegatCommand(GlobalOptions options)
 {
-    private const int MaxFileBytes = 8 << 20, MaxJobs = 1_024;
+    private const int MaxFileBytes = 8 << 20, MaxJobs = 1_024, MaxWorkers = 32;
 
     private readonly Argument<string[]> _targets = new("TARGET") { Description = "An output. Default: those of 'default', or all that no rule reads", Arity = ArgumentArity.ZeroOrMore };
     private readonly Option<string> _file = new("--file", "-f") { Description = "The rules", HelpName = "FILE", DefaultValueFactory = _ => "Begatfile" };
@@ -20,6 +20,8 @@ internal sealed class BegatCommand(GlobalOptions options)
     private readonly Option<bool> _dryRun = new("--dry-run", "-n") { Description = "Show what would be built or fetched" };
     private readonly Option<bool> _graph = new("--graph") { Description = "Print the dependencies for Graphviz" };
     private readonly Option<bool> _local = new("--local") { Description = "Use no flock, even if an operator key is set" };
+    private readonly Option<bool> _remote = new("--remote") { Description = "Run recipes in jobs on the nodes of the flock or horde" };
+    private readonly Option<string[]> _remoteSettings = new("--remote-setting") { Description = "A khan setting for each such job, such as 'memory 2GiB'; can be repeated", HelpName = "LINE" };
     private readonly Option<bool> _noSandbox = new("--no-sandbox") { Description = "Don't use bubblewrap" };
 
     public Command Create(Terminal terminal)
@@ -27,7 +29,7 @@ internal sealed class BegatCommand(GlobalOptions options)
         var command = new TaughtCommand("begat", "Builds by content hash. With an operator key it shares results and publishes them.")
         {
             Arguments = { _targets },
-            Options = { _file, _directory, _jobs, _why, _dryRun, _graph, _local, _noSandbox, options.Believe },
+            Options = { _file, _directory, _jobs, _why, _dryRun, _graph, _local, _remote, _remoteSettings, _noSandbox, options.Believe },
             Examples = [("crux begat -j 8", "the default targets of ./Begatfile"), ("crux begat --why app", "what has changed"), ("crux begat --graph | dot -Tsvg > build.svg", "a picture")],
         };
         command.SetAction((parsed, token) =>
@@ -53,13 +55,20 @@ internal sealed class BegatCommand(GlobalOptions options)
         var (parsed, path, text) = (run.Parsed, run.Parsed.GetValue(_file)!, "");
         if (parsed.GetValue(_jobs) is < 1 or > MaxJobs)
             throw new Failure(ExitCode.Usage, $"--jobs is from 1 to {MaxJobs}.");
+        if (parsed.GetValue(_remote) && (node is null || parsed.GetValue(_jobs) > MaxWorkers))
+            throw new Failure(ExitCode.Usage, $"--remote needs an operator key and at most {MaxWorkers} jobs, and excludes --local and --graph.");
+        if (!parsed.GetValue(_remote) && parsed.GetValue(_remoteSettings) is [_, ..])
+            throw new Failure(ExitCode.Usage, "--remote-setting needs --remote.");
         try
         {
             text = ReadText(Path.Combine(parsed.GetValue(_directory)!, path));
             using var shared = node is null ? null : await FlockCache.OpenAsync(run, options, node, cancellationToken);
             using var files = new Workspace(parsed.GetValue(_directory)!);
             var graph = BuildGraph.Read(text, parsed.GetValue(_why) is { } asked ? [asked] : parsed.GetValue(_targets) ?? [], files.Glob, files.Exists);
-            return parsed.GetValue(_graph) ? BuildReport.AnswerGraph(run, graph) : await BuildAsync(run, graph, files, shared, cancellationToken);
+            var quiet = new CommandRun(run.Terminal with { Out = TextWriter.Null, Error = TextWriter.Null }, options, parsed);
+            await using var remote = !parsed.GetValue(_remote) ? null
+                : new RemoteWorkers(run, new PlacementClient(quiet, node!), parsed.GetValue(options.OperatorKey)!, parsed.GetValue(_remoteSettings) ?? [], files, !parsed.GetValue(_noSandbox));
+            return parsed.GetValue(_graph) ? BuildReport.AnswerGraph(run, graph) : await BuildAsync(run, graph, files, shared, remote, cancellationToken);
         }
         catch (BuildException problem) when (problem.Errors.Count > 0)
         {
@@ -72,14 +81,15 @@ internal sealed class BegatCommand(GlobalOptions options)
         }
     }
 
-    private async Task<int> BuildAsync(CommandRun run, BuildGraph graph, Workspace files, FlockCache? shared, CancellationToken cancellationToken)
+    private async Task<int> BuildAsync(CommandRun run, BuildGraph graph, Workspace files, FlockCache? shared, RemoteWorkers? remote, CancellationToken cancellationToken)
     {
         var (explains, published) = (run.Parsed.GetValue(_why) is not null, new List<string>());
         var isDryRun = explains || run.Parsed.GetValue(_dryRun);
         var report = new BuildReport(run, graph.Steps.Count, isDryRun, explains);
-        var settings = new BuildOptions(report.Announcing(new Sandbox(files.Root, !run.Parsed.GetValue(_noSandbox)).RunAsync))
+        var sandbox = new Sandbox(files.Root, !run.Parsed.GetValue(_noSandbox));
+        var settings = new BuildOptions(report.Announcing((step, folder, token) => remote is null || step.IsLocal ? sandbox.RunAsync(step, folder, token) : remote.RunAsync(step, folder, token)))
         {
-            Jobs = run.Parsed.GetValue(_jobs) ?? Environment.ProcessorCount,
+            Jobs = run.Parsed.GetValue(_jobs) ?? Math.Min(Environment.ProcessorCount, remote is null ? MaxJobs : MaxWorkers),
             IsDryRun = isDryRun,
             Shared = shared,
             Report = report.Show,
