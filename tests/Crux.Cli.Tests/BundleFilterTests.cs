@@ -7,6 +7,8 @@ public sealed class BundleFilterTests
 {
     [Theory]
     [InlineData("web1.0 on n1 is unhealthy: check exec: exit code 1: ")]
+    [InlineData("web1.0 on n1 is unhealthy: check http /health?")]
+    [InlineData("it waits for its envoy keeper1: ")]
     [InlineData("its heartbeat says unhealthy. ")]
     [InlineData("web1_0 at n1:2000 is degraded: ")]
     [InlineData("web1_0 at 10.0.0.1:2000 changed: ")]

@@ -9,10 +9,10 @@ internal static partial class BundleFilter
 {
     private const string Removed = "[removed]";
 
-    private static readonly string[] UsersKeys = ["lastOutput", "statusReason", "labels", "source"];
+    private static readonly string[] UsersKeys = ["lastOutput", "statusReason", "envoyValues", "labels", "source"];
 
-    // Each phrase is followed by the output of a check, or by the text of a heartbeat.
-    [GeneratedRegex(@"(?<kept>check exec: [^:]*: |heartbeat says \w+\. | at \S+ (changed|is (up|serving|degraded|unhealthy|draining)): ).*", RegexOptions.Singleline | RegexOptions.ExplicitCapture)]
+    // Each phrase is followed by the output of a check, the query of its URL, or the text of a heartbeat or an envoy.
+    [GeneratedRegex(@"(?<kept>check exec: [^:]*: |check http [^?\s]*\?|its envoy \S+: |heartbeat says \w+\. | at \S+ (changed|is (up|serving|degraded|unhealthy|draining)): ).*", RegexOptions.Singleline | RegexOptions.ExplicitCapture)]
     private static partial Regex UsersText { get; }
 
     public static string Clean(string text) => UsersText.Replace(text, "${kept}" + Removed);
