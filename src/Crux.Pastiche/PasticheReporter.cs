@@ -40,6 +40,9 @@ internal sealed partial class PasticheReporter(ILogger logger)
     [LoggerMessage(EventId = 6211, Level = LogLevel.Warning, Message = "Maintenance of the cache failed, and will be repeated: {Reason}")]
     public partial void MaintenanceFailed(string reason);
 
+    [LoggerMessage(EventId = 6212, Level = LogLevel.Warning, Message = "{Path} can't be read. It stays on disk, but does not count as a copy. Check its owner, its mode and this node's disk.")]
+    public partial void CopyUnreadable(string path);
+
     [LoggerMessage(EventId = 6220, Level = LogLevel.Information, Message = "The S3 endpoint is at {Url}.")]
     public partial void S3Listening(string url);
 

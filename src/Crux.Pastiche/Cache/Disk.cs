@@ -45,7 +45,21 @@ internal static partial class Disk
         }
     }
 
-    /// <summary>Fills the buffer; false if the file ends early or can't be read, which both mean that it is damaged.</summary>
+    /// <summary>Whether the file is known to be gone. <see cref="File.Exists"/> is also false in a forbidden directory.</summary>
+    public static bool IsMissing(string path)
+    {
+        try
+        {
+            _ = File.GetAttributes(path);
+            return false;
+        }
+        catch (Exception problem) when (PasticheFault.IsOfDisk(problem))
+        {
+            return problem is FileNotFoundException or DirectoryNotFoundException;
+        }
+    }
+
+    /// <summary>Fills the buffer; false if the file ends early or can't be read.</summary>
     public static bool TryRead(SafeFileHandle file, Span<byte> buffer, long offset)
     {
         try

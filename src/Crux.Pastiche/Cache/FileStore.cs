@@ -15,6 +15,9 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
 
     // Apart from the copies, so that a pin outlasts a damaged copy.
     private readonly Dictionary<Checksum, FileMarks> _marks = [];
+
+    // On disk, but not counted as copies.
+    private readonly Dictionary<Checksum, CachedFile> _unreadable = [];
     private bool _isLoaded;
 
     public CacheLayout Layout => layout;
@@ -83,6 +86,7 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
         using (Enter())
         {
             File.Move(path, layout.FileOf(sum), overwrite: true);
+            _unreadable.Remove(sum);
             // A reader that finds the old copy damaged must not delete the new one.
             if (_files.ContainsKey(sum))
                 _files[sum] = new CachedFile(sum, table.SizeBytes, time.GetUtcNow());
@@ -136,6 +140,19 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
         return true;
     }
 
+    public CachedFile? FindUnreadable(Checksum sum) => Locked(() => _unreadable.GetValueOrDefault(sum));
+
+    public List<CachedFile> ListUnreadable() => Locked(_unreadable.Values.ToList);
+
+    /// <summary>Stops counting a copy, so that the flock makes another. Its file stays, since it may be intact and the last one.</summary>
+    public void SetUnreadable(CachedFile file)
+    {
+        if (Move(file, _files, _unreadable))
+            reporter.CopyUnreadable(layout.FileOf(file.Sum));
+    }
+
+    public void SetReadable(CachedFile file) => Move(file, _unreadable, _files);
+
     public void DropDamaged(CachedFile file)
     {
         if (Delete(file, () => true))
@@ -173,6 +190,14 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
 
     private string? FindOwnReason(Checksum sum) =>
         _marks.GetValueOrDefault(sum).HasFlag(FileMarks.Pinned) ? "It is pinned; see 'crux files unpin'." : _leases.ContainsKey(sum) ? "It is being transferred; try again." : null;
+
+    private bool Move(CachedFile file, Dictionary<Checksum, CachedFile> from, Dictionary<Checksum, CachedFile> to)
+    {
+        if (!Locked(() => from.GetValueOrDefault(file.Sum) == file && from.Remove(file.Sum) && to.TryAdd(file.Sum, file)))
+            return false;
+        Changed.Raise();
+        return true;
+    }
 
     private bool Delete(CachedFile file, Func<bool> holds)
     {

@@ -9,13 +9,15 @@ internal sealed class Scrubber(FileStore store, Verifier verifier, TimeSpan peri
 
     public async Task RunIfDueAsync()
     {
+        var rate = new RateLimit(BytesPerSecond, time);
+        foreach (var file in store.ListUnreadable())
+            await verifier.ReadAsync(file, rate);
         var stamp = store.Layout.ScrubStamp;
         if (_finishedAt is null && !File.Exists(stamp))
             Finish();
         _finishedAt ??= File.GetLastWriteTimeUtc(stamp);
         if ((time.GetUtcNow() - _finishedAt.Value).Duration() < period)
             return;
-        var rate = new RateLimit(BytesPerSecond, time);
         // In random order, so that a node that restarts often still reaches every file.
         foreach (var file in store.All().Shuffle())
             await verifier.ReadAsync(file, rate);

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 
 namespace Crux.Pastiche.Cache;
 
-/// <summary>Checks whole copies against their checksums. It deletes a damaged copy, and rebuilds a missing piece table.</summary>
+/// <summary>Checks whole copies against their checksums. It deletes a damaged copy, keeps one that it can't read, and rebuilds a missing piece table.</summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class Verifier(FileStore store, CancellationToken stopping)
 {
@@ -12,9 +12,9 @@ internal sealed class Verifier(FileStore store, CancellationToken stopping)
 
     /// <summary>Whether an intact copy is here.</summary>
     public async Task<bool> VerifyAsync(Checksum sum, CancellationToken cancellationToken) =>
-        store.Find(sum) is { } file && await VerifyAsync(file).WaitAsync(cancellationToken) is not null;
+        (store.Find(sum) ?? store.FindUnreadable(sum)) is { } file && await VerifyAsync(file).WaitAsync(cancellationToken) is not null;
 
-    /// <summary>The table of an intact copy; null if it is damaged. Concurrent calls share one reading.</summary>
+    /// <summary>The table of an intact copy; null if it is damaged or unreadable. Concurrent calls share one reading.</summary>
     public Task<PieceTable?> VerifyAsync(CachedFile file)
     {
         lock (_gate)
@@ -28,7 +28,8 @@ internal sealed class Verifier(FileStore store, CancellationToken stopping)
         using var whole = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         using var buffer = MemoryPool<byte>.Shared.Rent(PasticheLimits.PieceBytes);
         var (table, hashes) = (store.ReadTable(file), new ArrayBufferWriter<byte>());
-        var isReadable = content is not null && RandomAccess.GetLength(content) == file.SizeBytes;
+        var isLost = content is null ? Disk.IsMissing(store.Layout.FileOf(file.Sum)) : RandomAccess.GetLength(content) != file.SizeBytes;
+        var isReadable = content is not null && !isLost;
         for (var offset = 0L; isReadable && offset < file.SizeBytes; offset += PasticheLimits.PieceBytes)
         {
             var piece = buffer.Memory[..(int)Math.Min(PasticheLimits.PieceBytes, file.SizeBytes - offset)];
@@ -42,6 +43,12 @@ internal sealed class Verifier(FileStore store, CancellationToken stopping)
                 hashes.Write(SHA256.HashData(piece.Span));
             file.VerifiedBytes = offset + piece.Length;
         }
+        if (!isReadable && !isLost)
+        {
+            store.SetUnreadable(file);
+            return null;
+        }
+        store.SetReadable(file);
         if (isReadable && Checksum.FromHash(whole.GetHashAndReset()) == file.Sum)
             return table ?? Save(file, PieceTable.Create(file.SizeBytes, hashes.WrittenSpan));
         store.DropDamaged(file);

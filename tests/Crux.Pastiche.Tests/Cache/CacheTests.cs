@@ -76,6 +76,26 @@ public sealed class CacheTests
     }
 
     [Fact]
+    public async Task An_unreadable_copy_stays_on_disk_and_counts_again_once_it_is_readable()
+    {
+        await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (_, options) => options.ScrubPeriod = "1s");
+        await flock.Nodes.StartAsync(1);
+        var (sum, parts, target) = (await flock.SeedAsync(Content(1), 1), flock.On(1).Parts, Path.Join(flock.Nodes.Folder, "target"));
+        // Root ignores modes, but .NET reports a directory as forbidden too.
+        File.Copy(flock.PathOf(1, sum), target + ".intact");
+        File.Move(File.CreateSymbolicLink(target + ".link", target).FullName, flock.PathOf(1, sum), overwrite: true);
+        Directory.CreateDirectory(target);
+
+        Assert.False(await parts.Verifier.VerifyAsync(sum, Cancel));
+        Assert.Empty(parts.Store.List([]));
+        Assert.Equal(target, new FileInfo(flock.PathOf(1, sum)).LinkTarget);
+
+        Directory.Delete(target);
+        File.Move(target + ".intact", flock.PathOf(1, sum), overwrite: true);
+        await UntilAsync(() => parts.Store.Find(sum) is not null, "the copy to count again");
+    }
+
+    [Fact]
     public async Task A_disk_that_others_fill_loses_what_may_go_and_warns_about_the_rest()
     {
         await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (_, options) => options.MinFree = "1MiB");
