@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.Sockets;
 using Crux.Machines.Registry;
 using Crux.Picket.Discovery;
 using Crux.Picket.Dns;
+using Crux.Picket.Linux;
 using Crux.Picket.Proxy;
 using Crux.Picket.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;
@@ -62,6 +64,29 @@ public sealed class DiscoveryTests
         Assert.Equal(inode, await lab.ShellAsync("client", "stat -Lc '%i %y' list"));
 
         static InstanceSpec Server(string id) => Exec(id, "/bin/busybox", "nc", "-ll", "-p", "{{port.http}}", "-e", "sh", "-c", $"md5sum; echo {id}").WithPort().With(it => it.Instance = "sum1_0");
+    }
+
+    [Theory]
+    [InlineData(12_345u)]
+    [InlineData(0u)]
+    public void A_caller_that_has_closed_is_known_while_the_kernel_shows_its_uid_and_never_counts_as_root(uint user)
+    {
+        Assert.SkipUnless(IsIsolated, "It needs a second uid.");
+        using var listener = new TcpListener(IPAddress.Parse(Host), 0);
+        listener.Start();
+        int port;
+        using (new FileUser(user, user))
+        using (var caller = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp))
+        {
+            caller.Connect(listener.LocalEndpoint);
+            (caller.Blocking, port) = (false, ((IPEndPoint)caller.LocalEndPoint!).Port);
+            // Unread data holds the FIN back, so the test does not depend on speed.
+            caller.Send(new byte[16 << 20], SocketFlags.None, out _);
+        }
+        using var accepted = listener.AcceptSocket();
+        var isShown = user != 0 && File.ReadLines("/proc/net/tcp").Any(line => line.Contains($":{port:X4} ", StringComparison.Ordinal) && line.Contains($" {user} ", StringComparison.Ordinal));
+        Assert.SkipWhen(user != 0 && !isShown, "This kernel hides the owner of a closed socket.");
+        Assert.Equal(isShown ? user : null, LoopbackUser.Of(accepted));
     }
 
     [Fact]

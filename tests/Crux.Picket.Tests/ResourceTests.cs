@@ -36,6 +36,15 @@ public sealed class ResourceTests
         Assert.Empty(lab.Picket.Volumes);
         Assert.False(Directory.Exists(volume.Path));
         await lab.RefusesAsync("is missing", next);
+
+        // A volume that vanishes while the launcher runs is not replaced by an empty one.
+        await lab.RunAsync(Sleeper("c").WithVolume());
+        await lab.StopAsync("c");
+        Directory.Delete(volume.Path);
+        await lab.RefusesAsync("is missing", Sleeper("d").WithVolume());
+        await lab.Picket.RemoveVolumeAsync(volume.Id, Cancel);
+        Assert.Empty(lab.Picket.Volumes);
+        await lab.RunAsync(Sleeper("d").WithVolume());
     }
 
     [Fact]
@@ -51,6 +60,7 @@ public sealed class ResourceTests
 
         await lab.Picket.RenderAsync(spec.With(it => it.FilesDigest = "same"), Cancel);
         Assert.False((await lab.WhenAsync("a", status => status.FilesDigest == "same")).Stale);
+        Assert.Equal("", await lab.ShellAsync("a", "chmod u+w etc/own && truncate -s 3G etc/own"));
         await lab.Picket.RenderAsync(spec.With(it => it.Files[0].Content = Text("hunter2 again")), Cancel);
         await lab.WhenAsync("a", status => status.Stale);
         await lab.StopAsync("a");

@@ -49,7 +49,7 @@ internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Co
     {
         var renderer = new FileRenderer(commands.Values, stored.Start.Addresses);
         var changed = stored.Start.Spec.Files.Select(file => (Path: Path.Join(folder.Files, file.Path), Bytes: Encoding.UTF8.GetBytes(renderer.Render(file.Content))))
-            .Where(file => !File.Exists(file.Path) || !File.ReadAllBytes(file.Path).SequenceEqual(file.Bytes)).ToList();
+            .Where(file => !HasContent(file.Path, file.Bytes)).ToList();
         var temporary = folder.Files + ".tmp";
         foreach (var (path, bytes) in changed)
         {
@@ -64,5 +64,13 @@ internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Co
             File.Move(temporary, path, overwrite: true);
         }
         return changed.Count > 0;
+    }
+
+    // The instance owns the file, so it may have locked it or made it huge.
+    private static bool HasContent(string path, byte[] bytes)
+    {
+        using var file = File.Exists(path) ? Libc.Open(path, Libc.ReadOnly | Libc.NonBlocking) : null;
+        var found = new byte[bytes.Length + 1];
+        return file is not null && found.AsSpan(0, RandomAccess.Read(file, found, 0)).SequenceEqual(bytes);
     }
 }

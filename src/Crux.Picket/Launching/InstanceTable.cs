@@ -68,8 +68,9 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
         using var volumes = owner is null ? null : _volumeOwners.Enter(owner);
         if (owner is not null && UsersOf(owner).FirstOrDefault() is { } other)
             throw new InstanceRefusedException($"{other.Id} still uses the volumes of {owner}.");
-        // After a reboot, its disk may not be mounted.
-        if (previous?.Spec.Volumes.Select(volume => site.Volumes.PathOf(VolumeId.Of(previous.Spec, volume))).FirstOrDefault(path => !Directory.Exists(path)) is { } missing)
+        // Its disk may not be mounted. Proctor starts a replacement as long as the volume is still listed.
+        var expected = PathsOf(spec).Intersect(site.Volumes.All.Select(volume => volume.Path)).Concat(previous is null ? [] : PathsOf(previous.Spec));
+        if (expected.FirstOrDefault(path => !Directory.Exists(path)) is { } missing)
             throw new InstanceRefusedException($"Its volume {missing} is missing. Mount or restore it, or see 'crux volume ls'.");
         if (previous is not null && !CanContinue(previous, spec))
         {
@@ -130,6 +131,8 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     private bool CanContinue(Instance previous, InstanceSpec spec) =>
         (previous.Spec.Artifact, previous.Spec.Instance, previous.Spec.Image, VolumeStore.OwnerOf(previous.Spec)) == (spec.Artifact, spec.Instance, spec.Image, VolumeStore.OwnerOf(spec))
         && (VolumeUserOf(spec) ?? previous.Stored.User) == previous.Stored.User;
+
+    private IEnumerable<string> PathsOf(InstanceSpec spec) => spec.Volumes.Select(volume => site.Volumes.PathOf(VolumeId.Of(spec, volume)));
 
     private uint? VolumeUserOf(InstanceSpec spec) => VolumeStore.OwnerOf(spec) is { } owner ? site.Volumes.UserOf(owner) : null;
 

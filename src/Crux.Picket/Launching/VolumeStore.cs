@@ -70,7 +70,11 @@ internal sealed class VolumeStore(string root)
     public void Remove(VolumeId id)
     {
         if (!Directory.Exists(PathOf(id)))
+        {
+            // The cached list may still have it.
+            Confirm(id);
             return;
+        }
         var removed = ListOf(id.Owner).Count() == 1 ? Path.Combine(root, id.Owner) : PathOf(id);
         lock (_gate)
         {

@@ -15,7 +15,7 @@ public static class LoopbackUser
     /// <summary>Whether it belongs to this process's user or to root.</summary>
     public static bool IsOwn(Socket connection) => Of(connection) is { } user && (user == 0 || user == Libc.EffectiveUser());
 
-    /// <summary>Null if the other end has been closed already.</summary>
+    /// <summary>Null if the other end is closed and the kernel no longer shows its owner.</summary>
     internal static uint? Of(Socket connection)
     {
         var (theirs, ours) = ((IPEndPoint)connection.RemoteEndPoint!, (IPEndPoint)connection.LocalEndPoint!);
@@ -30,8 +30,10 @@ public static class LoopbackUser
         message[64..RequestBytes].Fill(byte.MaxValue);
         using var kernel = Libc.Own(Libc.Socket(Netlink, Datagram | Libc.CloseOnExec | Libc.NonBlocking, SocketDiagnostics), "open a netlink socket");
         Libc.Demand((int)Libc.Write(kernel, message, RequestBytes), "ask for the owner of a socket");
-        // A closed socket has no inode and shows uid 0. For one that is gone, the kernel may answer with a listener on its port.
-        return Libc.Read(kernel, message, message.Length) > InodeAt && message[4] == ByFamily && message[StateAt] != Listening && BitConverter.ToUInt32(message[InodeAt..]) != 0
+        // A closed socket has no inode. Recent kernels show its owner until its FIN is acknowledged; otherwise it shows uid 0, which must not count as root.
+        // For one that is gone, the kernel may answer with a listener on its port.
+        return Libc.Read(kernel, message, message.Length) > InodeAt && message[4] == ByFamily && message[StateAt] != Listening
+            && (BitConverter.ToUInt32(message[InodeAt..]) != 0 || BitConverter.ToUInt32(message[UserAt..]) != 0)
             ? BitConverter.ToUInt32(message[UserAt..])
             : null;
     }
