@@ -52,26 +52,51 @@ internal static class JoinCommand
     {
         if (!Environment.IsPrivilegedProcess || !Directory.Exists(Folder))
             throw new NodeStartException("'fulcrum join' needs root, and an installation from the Debian package or the tarball. Without them, use 'fulcrum run'.");
-        var flock = FlockFile.Read(path);
-        var settings = new JoinSettings(File.Exists(NodeConfiguration.SystemPath) ? File.ReadAllText(NodeConfiguration.SystemPath) : "{}");
+        var previous = File.Exists(NodeConfiguration.SystemPath) ? File.ReadAllText(NodeConfiguration.SystemPath) : "{}";
+        var settings = new JoinSettings(previous);
         var target = settings.Merge(flags, Path.Combine(Folder, Path.GetFileName(path)));
+        // The stored file belongs to the daemon's user, so FlockFile refuses it to root.
+        if (Path.GetFullPath(path) != target || !File.Exists(target))
+            Copy(FlockFile.Read(path), target);
+        Demand("chown", $"{User}:{User}", target);
+        Store(settings.ToJson());
+
+        // While an image is built there is no systemd, and the network is not the node's.
+        var isBooted = Directory.Exists("/run/systemd/system");
+        var isRunning = isBooted && Run("systemctl", "--quiet", "is-active", "fulcrum") == 0;
+        if (isBooted && !isRunning)
+            Demand("setpriv", "--reuid", User, "--regid", User, "--init-groups", Environment.ProcessPath!, "check");
+        Demand("systemctl", "--quiet", "enable", "fulcrum");
+        if (isRunning)
+            RestartOrRestore(previous);
+        else if (isBooted)
+            Demand("systemctl", "restart", "fulcrum");
+        return $"This machine {(isBooted ? "is now" : "will boot as")} a node of {settings.FlockId}; 'crux members' lists the others. Its flock file is {target}, so you can delete other copies here.";
+    }
+
+    private static void Copy(FlockFile flock, string target)
+    {
         if (!File.Exists(target))
             flock.Write(target);
         else if (!File.ReadAllText(target).Contains(Convert.ToBase64String(flock.Secret.Span), StringComparison.Ordinal))
             throw new NodeStartException($"This machine already has another flock file, {target}. To replace it, stop fulcrum and remove that file; for another flock, remove {NodeConfiguration.SystemPath} too.");
-        DurableFile.Replace(NodeConfiguration.SystemPath, Encoding.UTF8.GetBytes(settings.ToJson()));
-        Demand("chown", $"{User}:{User}", target);
+    }
+
+    // 'fulcrum check' can't judge the settings of a running node, whose ports are in use.
+    private static void RestartOrRestore(string previous)
+    {
+        if (Run("systemctl", "restart", "fulcrum") == 0)
+            return;
+        Store(previous);
+        Demand("systemctl", "restart", "fulcrum");
+        throw new NodeStartException("The node did not start with these options, and runs with its previous settings again. 'journalctl -u fulcrum' has the cause.");
+    }
+
+    private static void Store(string settings)
+    {
+        DurableFile.Replace(NodeConfiguration.SystemPath, Encoding.UTF8.GetBytes(settings));
         Demand("chgrp", User, NodeConfiguration.SystemPath);
         Demand("chmod", "640", NodeConfiguration.SystemPath);
-
-        // While an image is built there is no systemd, and the network is not the node's.
-        var isBooted = Directory.Exists("/run/systemd/system");
-        if (isBooted && Run("systemctl", "--quiet", "is-active", "fulcrum") != 0)
-            Demand("setpriv", "--reuid", User, "--regid", User, "--init-groups", Environment.ProcessPath!, "check");
-        Demand("systemctl", "--quiet", "enable", "fulcrum");
-        if (isBooted)
-            Demand("systemctl", "restart", "fulcrum");
-        return $"This machine {(isBooted ? "is now" : "will boot as")} a node of {settings.FlockId}; 'crux members' lists the others. Its flock file is {target}, so you can delete other copies here.";
     }
 
     private static void Demand(params string[] command)

@@ -25,7 +25,10 @@ public sealed class PackageTests
             "--chdir", home, "--unset=NUGET_PACKAGES", "--unset=XDG_DATA_HOME", $"HOME={home}", $"DOTNET_CLI_HOME={home}", $"TMPDIR={home}", "DOTNET_GENERATE_ASPNET_CERTIFICATE=false",
             $"PATH={home}/.dotnet/tools:{Environment.GetEnvironmentVariable("PATH")}",
         ];
+        var version = Path.GetFileNameWithoutExtension(Directory.GetFiles(packages, "Crux.Client.*.nupkg").Single())["Crux.Client.".Length..];
+        var olderBuild = Directory.CreateDirectory($"{home}/.nuget/packages/crux.client/{version}").FullName;
         await RunAsync(lab, [.. user, Path.Combine(Programs.Root, "deploy/install-tools"), packages]);
+        Assert.False(Directory.Exists(olderBuild));
         await RunAsync(lab, [.. user, "dotnet", "new", "crux-service", "-n", "my-shop"]);
 
         var tour = lab.Start("up", "env", [.. user, "fulcrum", "up", "--nodes", "1", "--keep", "--json"]);

@@ -24,6 +24,15 @@ if fulcrum join other.flock; then exit 1; fi
 [ "$(systemctl is-enabled fulcrum)" = enabled ]
 [ "$(stat -c '%U %a' /etc/crux/mill.flock)" = "crux 600" ]
 
+# A running node gets its settings back if it does not start with new ones.
+mkdir -p /run/systemd/system /run/stub
+printf '#!/bin/sh\n[ "$1" != restart ] || ! grep -q nonsense /etc/crux/appsettings.json\n' | install /dev/stdin /run/stub/systemctl
+cp /etc/crux/appsettings.json before.json
+if PATH=/run/stub:$PATH fulcrum join /etc/crux/mill.flock --range nonsense 2>error; then exit 1; fi
+grep 'previous settings' error
+cmp before.json /etc/crux/appsettings.json
+rmdir /run/systemd/system
+
 # What the unit does at boot.
 install -d -o crux -g crux /run/crux
 env --chdir /etc/crux setpriv --reuid crux --regid crux --init-groups /usr/lib/crux/fulcrum run &
