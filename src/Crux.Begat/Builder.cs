@@ -61,8 +61,10 @@ public sealed class Builder
             (_digests[name], isMissing) = (digest, isMissing || present is null);
             if (present != digest && (present is not null || _graph.Goals.Contains(step) || step.PublishAs is not null))
                 wrong.Add(name);
+            else if (present == digest && !_options.IsDryRun)
+                _cache.Claim(name);
         }
-        DemandOwnFolders(step, wrong, last);
+        DemandOwnFolders(wrong);
         if (wrong.Count > 0 && !await ObtainAsync(step))
             return false;
         if (_results.ContainsKey(step))
@@ -102,7 +104,7 @@ public sealed class Builder
         var hasInputs = (await Task.WhenAll(ProducersOf(step).Select(ObtainAsync))).All(found => found);
         // Described again, because an input that had to be made again may differ.
         var wanted = Describe(step);
-        DemandOwnFolders(step, step.Outputs, _cache.Find(wanted).Last);
+        DemandOwnFolders(step.Outputs);
         if (_options.IsDryRun)
             return End(step, StepState.Built, reason);
         var (exitCode, printed, folder, outputs) = (0, "", "", new string[step.Outputs.Count]);
@@ -153,7 +155,8 @@ public sealed class Builder
     private BuildRecord Describe(BuildStep step)
     {
         string[] inputs = [.. step.Inputs.SelectMany(name => new[] { name, _digests.GetOrAdd(name, source => _files.DigestOfFile(source) ?? throw new BuildException($"{source} was deleted during the build")) })];
-        var tools = step.Rule.Tools.Select(tool => _tools.GetOrAdd(tool, _ => _files.DigestOfFile(Sandbox.FindProgram(tool) ?? throw new BuildException($"the tool '{tool}' is not on PATH. Install it"))!));
+        var tools = step.Rule.Tools.Select(tool => _tools.GetOrAdd($"{step.Rule.SearchPath}\0{tool}", _ =>
+            _files.DigestOfFile(Sandbox.FindProgram(tool, step.Rule.SearchPath) ?? throw new BuildException($"the tool '{tool}' is not on PATH. Install it"))!));
         var key = Digests.OfWords(
         [
             $"begat 1 {(int)RuntimeInformation.OSArchitecture} {step.Rule.HasNetwork} {step.Arguments.Count} {step.Outputs.Count} {inputs.Length}",
@@ -163,10 +166,13 @@ public sealed class Builder
     }
 
     // A folder is replaced as a whole, so a mistyped output could delete sources.
-    private void DemandOwnFolders(BuildStep step, IEnumerable<string> names, BuildRecord? last)
+    private void DemandOwnFolders(IEnumerable<string> names)
     {
-        if (last?.Outputs.Length != step.Outputs.Count && names.FirstOrDefault(name => name.EndsWith('/') && Directory.Exists(_files.PathOf(name)) && Directory.EnumerateFileSystemEntries(_files.PathOf(name)).Any()) is { } taken)
-            throw new BuildException($"it would replace the folder {taken}, which this rule has not built. Remove the folder, or choose another name");
+        foreach (var name in names.Where(name => name.EndsWith('/') && !_cache.Owns(name)))
+        {
+            if (_files.Exists(name[..^1]) || (Directory.Exists(_files.PathOf(name)) && Directory.EnumerateFileSystemEntries(_files.PathOf(name)).Any()))
+                throw new BuildException($"it would replace {name[..^1]}, which is not a folder that begat has built. Remove it, or choose another name");
+        }
     }
 
     private Task ShareAsync(string key, string[] outputs, bool isNew) =>

@@ -63,8 +63,9 @@ public sealed class RemoteShell(Stream requests, Stream replies, Workspace files
     // The result is recorded under the digests of this machine's tools, so the other machine must have the same ones.
     private string StartOf(BuildStep step)
     {
+        var setPath = step.Rule.SearchPath is { } path ? $"PATH={Quote(path)}; " : "";
         var tools = step.Rule.Tools.Select(tool => $$"""
-            [ "$(sha256sum < "$(command -v {{Quote(tool)}})")" = '{{Digests.HexOf(files.DigestOfFile(Sandbox.FindProgram(tool)!)!)}}  -' ] ||
+            [ "$(sha256sum < "$({{setPath}}command -v {{Quote(tool)}})")" = '{{Digests.HexOf(files.DigestOfFile(Sandbox.FindProgram(tool, step.Rule.SearchPath)!)!)}}  -' ] ||
               { printf '%s\n' {{Quote($"The node's '{tool}' is missing or differs from yours. Install the same version, or build without --remote.")}}; exit 127; }
             """);
         var bubblewrap = $"bwrap {Quote(Sandbox.OptionsFor(step, ".."))}";

@@ -22,7 +22,8 @@ public sealed partial class Sandbox(string root, bool mayUseBubblewrap)
         Task.Factory.StartNew(() => Run(step, folder, cancellationToken), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <summary>The path of a program on PATH; null if there is none.</summary>
-    internal static string? FindProgram(string name) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
+    internal static string? FindProgram(string name, string? searchPath = null) =>
+        (searchPath ?? Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
 
     /// <summary>Bubblewrap's options for a recipe in a folder that has <c>work</c> and <c>tmp</c>.</summary>
     internal static string[] OptionsFor(BuildStep step, string folder, params string[] mounts) =>

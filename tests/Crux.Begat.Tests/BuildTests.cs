@@ -59,6 +59,8 @@ public sealed class BuildTests : IDisposable
     [InlineData("cat ROOT/other > a", true, "No such file")]
     [InlineData("touch a /usr/begat-test", true, "Read-only")]
     [InlineData("touch a; false && true\" run \"true", false, "line 1 exited with 1")]
+    [InlineData("cat > a <<END\" run \"no-command\" run \"END", false, "not found")]
+    [InlineData("touch a; false; true", false, "exited with 1")]
     [InlineData("touch b", false, "did not write a")]
     public async Task A_failed_recipe_leaves_no_output_and_no_record(string recipe, bool inBubblewrap, string message)
     {
@@ -91,6 +93,50 @@ public sealed class BuildTests : IDisposable
         for (var round = 0; round < 9; round++)
             await BuildAsync($"build \"a\" {{ run \"echo {round} > a\" }}");
         Assert.Equal(4, Directory.GetFiles(In(".begat/v1/files")).Length);
+    }
+
+    [Theory]
+    [InlineData("src/mine")]
+    [InlineData("src")]
+    public async Task A_renamed_output_folder_replaces_no_source(string source)
+    {
+        Write(source, "keep");
+        Assert.Equal("Built", await BuildAsync("""build "a" "gen/" { run "touch a gen/a" }"""));
+        Assert.Equal(("Failed", "keep"), (await BuildAsync("""build "a" "src/" { run "touch a src/a" }"""), File.ReadAllText(In(source))));
+        Assert.Equal("Built", await BuildAsync("""build "gen/" { run "true" }"""));
+        Assert.Empty(Directory.GetFiles(In("gen")));
+    }
+
+    [Fact]
+    public async Task A_glob_gives_the_same_files_after_a_build_and_refuses_unknown_wildcards()
+    {
+        const string Rules = """
+            let sources = glob("*.txt")
+            build "%.up.txt" from "%.txt" { run "cp ${in} ${out}" }
+            build "all.txt" from replace(sources, "%.txt", "%.up.txt") { run "echo ${sources} > ${out}" }
+            """;
+        Write("a.txt", "a");
+        Assert.Equal(("Built Built", "Current Current"), (await BuildAsync(Rules), await BuildAsync(Rules)));
+        Assert.Contains("only wildcards", (await Assert.ThrowsAsync<BuildException>(() => BuildAsync(Rules.Replace("*.txt", "[ab].txt")))).Errors[0].Message);
+    }
+
+    [Fact]
+    public async Task The_commands_of_a_recipe_share_one_shell_and_may_have_several_lines()
+    {
+        await BuildAsync("""build "a" { run "word='b  c' # set" run "cat > a <<END\nit's $word\nEND" }""");
+        Assert.Equal("it's b  c\n", File.ReadAllText(In("a")));
+    }
+
+    [Fact]
+    public async Task A_tool_is_hashed_where_the_recipe_finds_it()
+    {
+        foreach (var version in new[] { "1", "2" })
+        {
+            Write("bin/cat", $"echo {version}");
+            File.SetUnixFileMode(In("bin/cat"), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            await RunAsync($"build \"a\" {{\nenv PATH = \"{In("bin")}\"\ntool \"cat\"\nrun \"cat > a\"\n}}", inBubblewrap: false);
+            Assert.Equal(version + "\n", File.ReadAllText(In("a")));
+        }
     }
 
     private void AssertOnly(params string[] names) => Assert.Equal(names, Directory.GetFiles(_root, "*", SearchOption.AllDirectories).Select(Path.GetFileName).Except(["lock", ".gitignore"]));

@@ -29,7 +29,7 @@ public sealed class RuleTests
     {
         var steps = Read(start + Sample.Replace("\n", lineEnd)).Steps;
         Assert.Equal(["obj/100%.o obj/100%.d", "obj/a.o obj/a.d", "out/"], steps.Select(step => string.Join(' ', step.Outputs)));
-        Assert.StartsWith("cc -O2 \"${1}\" -c src/a.c -o obj/a.o ${HOME}\n", steps[1].Script);
+        Assert.Contains("cc -O2 \"${1}\" -c src/a.c -o obj/a.o ${HOME}", steps[1].Script);
         Assert.Equal(("-DNAME=\"a b\"", "app1"), (steps[1].Arguments.Single(), steps[2].PublishAs));
     }
 
@@ -42,6 +42,7 @@ public sealed class RuleTests
     [InlineData("build 'a/../../b' R", 1, "not a file of the project")]
     [InlineData("build './' R", 1, "not a file of the project")]
     [InlineData("build 'a' {\n run '${otu}'\n}", 2, "Did you mean 'out'?")]
+    [InlineData("build glob('src/*') R", 1, "can't be an output")]
     [InlineData("build 'a'", 1, "no recipe")]
     public void A_mistake_is_an_error_with_its_line(string text, int line, string message)
     {

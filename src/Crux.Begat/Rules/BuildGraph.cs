@@ -17,7 +17,7 @@ public sealed class BuildGraph
     private readonly List<BuildStep> _steps = [];
     private readonly List<(Rule Rule, string? Stem, string Name)> _path = [];
 
-    private BuildGraph(RuleParser parsed, Dictionary<string, List<Item>> variables, IReadOnlyList<string> targets, Func<string, bool> exists)
+    private BuildGraph(RuleParser parsed, Dictionary<string, List<Item>> variables, Func<string, bool> exists)
     {
         (_patterns, _variables, _exists) = (parsed.Rules.FindAll(rule => rule.IsPattern), variables, exists);
         foreach (var (rule, output) in parsed.Rules.Where(rule => !rule.IsPattern).SelectMany(rule => rule.Outputs.Select(output => (rule, output))))
@@ -25,16 +25,13 @@ public sealed class BuildGraph
             if (!_explicit.TryAdd(output.Text, rule))
                 throw Twice(output.Text, _explicit[output.Text], output.At);
         }
-        var wanted = targets.Count > 0 ? targets.Select(FileNames.Normalize) : parsed.Defaults.Count > 0 ? parsed.Defaults.Select(item => item.Text) : _explicit.Keys.Except(parsed.Rules.SelectMany(rule => rule.Inputs).Select(input => Spelled(input.Text)));
-        // If every output is also an input, there is a cycle to report.
-        Goals = wanted.DefaultIfEmpty(_explicit.Keys.FirstOrDefault()).Select(name => (name is null ? null : Visit(Spelled(name))) ?? throw NoRule(name, parsed.Defaults)).ToHashSet();
     }
 
     /// <summary>Each after those whose outputs it reads.</summary>
     public IReadOnlyList<BuildStep> Steps => _steps;
 
     /// <summary>The steps of the targets themselves.</summary>
-    public IReadOnlySet<BuildStep> Goals { get; }
+    public IReadOnlySet<BuildStep> Goals { get; private set; } = new HashSet<BuildStep>();
 
     /// <summary>Reads a Begatfile.</summary>
     /// <param name="targets">If empty: those of <c>default</c>, or else the outputs that no rule reads.</param>
@@ -47,7 +44,15 @@ public sealed class BuildGraph
         var (parser, graph) = (new RuleParser(tokens, items), (BuildGraph?)null);
         parser.ReadAll();
         if (tokens.Errors.Count == 0)
-            tokens.ReadLine(() => graph = new BuildGraph(parser, items.Variables, targets, exists));
+        {
+            tokens.ReadLine(() =>
+            {
+                // A glob must give the same files before and after a build. Only the rules tell which files are outputs, so the text is read again without those.
+                var rules = new BuildGraph(parser, items.Variables, exists);
+                var built = items.Globbed.Where(name => rules.FindRule(name) is not null || rules.FindOutputAbove(name) is not null).ToHashSet();
+                graph = built.Count == 0 ? rules.VisitTargets(parser, targets) : Read(text, targets, patterns => glob(patterns).Where(name => !built.Contains(name)), exists);
+            });
+        }
         return graph ?? throw new BuildException("The Begatfile has errors; nothing was built.") { Errors = tokens.Errors };
     }
 
@@ -55,6 +60,14 @@ public sealed class BuildGraph
     public BuildStep? ProducerOf(string name) => _producers.GetValueOrDefault(name);
 
     private static SyntaxException Twice(string name, Rule first, Token at) => new(at, $"The rule on line {first.At.Line} already builds '{name}'.", "Give each output one rule.");
+
+    private BuildGraph VisitTargets(RuleParser parsed, IReadOnlyList<string> targets)
+    {
+        var wanted = targets.Count > 0 ? targets.Select(FileNames.Normalize) : parsed.Defaults.Count > 0 ? parsed.Defaults.Select(item => item.Text) : _explicit.Keys.Except(parsed.Rules.SelectMany(rule => rule.Inputs).Select(input => Spelled(input.Text)));
+        // If every output is also an input, there is a cycle to report.
+        Goals = wanted.DefaultIfEmpty(_explicit.Keys.FirstOrDefault()).Select(name => (name is null ? null : Visit(Spelled(name))) ?? throw NoRule(name, parsed.Defaults)).ToHashSet();
+        return this;
+    }
 
     private Exception NoRule(string? name, List<Item> defaults)
     {
@@ -93,8 +106,7 @@ public sealed class BuildGraph
         if (_path.Count == MaxDepth)
             throw new SyntaxException(rule.At, $"More than {MaxDepth} rules depend on each other in one chain.", "Join some of them.");
         _path.Add((rule, stem, name));
-        // A glob finds only sources, so that it gives the same files before and after a build.
-        var inputs = rule.Inputs.Where(input => !input.IsGlobbed || (FindRule(input.Text) is null && FindOutputAbove(input.Text) is null)).Select(input => VisitInput(input, stem)).Distinct().ToList();
+        var inputs = rule.Inputs.Select(input => VisitInput(input, stem)).Distinct().ToList();
         _path.RemoveAt(_path.Count - 1);
         var step = new BuildStep(rule, stem, inputs, _variables);
         foreach (var output in step.Outputs)

@@ -14,6 +14,9 @@ internal sealed partial class ItemParser(TokenReader tokens, Func<IEnumerable<st
 
     public Dictionary<string, List<Item>> Variables { get; } = [];
 
+    /// <summary>Every file that a glob has matched.</summary>
+    public HashSet<string> Globbed { get; } = [];
+
     [GeneratedRegex(@"\$\$\{|\$\{[^}]*\}?|\\.|[^$\\]+|.")]
     private static partial Regex Piece { get; }
 
@@ -73,10 +76,19 @@ internal sealed partial class ItemParser(TokenReader tokens, Func<IEnumerable<st
             words.Add(Word());
         tokens.Expect(")", Example);
         if (source is null)
-            return [.. glob(words.ConvertAll(word => word.Text is ['!', .. var excluded] ? "!" + FileNames.Check(excluded, word.At) : FileNames.Check(word.Text, word.At))).Select(path => new Item(path, function, IsGlobbed: true))];
+            return [.. Glob(words).Select(path => new Item(path, function, IsGlobbed: true))];
         return words is [{ IsPattern: true } from, var to] && to.Text.Count('%') <= 1
             ? source.ConvertAll(item => from.StemOf(item.Text) is { } stem ? new Item(to.With(stem), function) : item)
             : throw new SyntaxException(function, "'replace' takes a variable and two patterns with one % each.", "For example: replace(sources, \"src/%.c\", \"obj/%.o\")");
+    }
+
+    private List<string> Glob(List<Item> words)
+    {
+        var found = glob(words.ConvertAll(word => word.Text is ['!', .. var excluded] ? "!" + FileNames.Check(excluded, word.At) : FileNames.Check(word.Text, word.At))).ToList();
+        if (words.Find(word => !word.Text.StartsWith('!') && word.Text.AsSpan().ContainsAny('?', '[', '{') && !glob([FileNames.Normalize(word.Text)]).Any()) is { } unmatched)
+            throw new SyntaxException(unmatched.At, "This matches no file: the only wildcards are * and **.", "List the alternatives, as in glob(\"*.c\", \"*.h\").");
+        Globbed.UnionWith(found);
+        return found;
     }
 
     private List<Item> Variable()

@@ -12,6 +12,9 @@ internal sealed record Rule(Token At, List<Item> Outputs, List<Item> Inputs)
 
     public SortedDictionary<string, string> Environment { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Null if the recipe has the caller's PATH.</summary>
+    public string? SearchPath => Environment.GetValueOrDefault("PATH");
+
     public List<string> Passed { get; } = [];
 
     public List<string> Tools { get; } = [];

@@ -53,6 +53,8 @@ internal sealed class RuleParser(TokenReader tokens, ItemParser items)
             rule.Outputs.AddRange(tokens.TryTake("build") ? Files() : throw tokens.Unexpected("'build', 'let' or 'default'", Example, "build", "let", "default"));
             if (rule.Outputs.Count == 0 || rule.Outputs.Exists(output => output.IsPattern != rule.IsPattern || (output.IsPattern && output.Text.Count('%') > 1)))
                 throw new SyntaxException(rule.At, "A rule needs outputs, either all with one % or all without.", $"For example: {Example}");
+            if (rule.Outputs.Find(output => output.IsGlobbed) is { } source)
+                throw new SyntaxException(rule.At, $"'{source.Text}' comes from a glob, so it can't be an output.", "Name the outputs, or derive all of them with replace.");
             if (tokens.TryTake("from"))
                 rule.Inputs.AddRange(Files());
         }
@@ -81,8 +83,8 @@ internal sealed class RuleParser(TokenReader tokens, ItemParser items)
         switch (Array.Find(Settings, tokens.TryTake) ?? throw tokens.Unexpected($"a setting ({string.Join(", ", Settings)}) or '}}'", Example, Settings))
         {
             case "run":
-                // 'sh -e' would go on after a failure on the left of &&.
-                rule.Script.AddRange([.. items.Parts(BuiltIn), ("\ncase $? in 0) ;; *) exit 1 ;; esac\n", false)]);
+                // Without eval, 'sh -e' would go on after a failure on the left of &&.
+                rule.Script.AddRange([("eval '", false), .. items.Parts(BuiltIn).Select(part => (part.Text.Replace("'", @"'\''", StringComparison.Ordinal), part.IsVariable)), ("'\n", false)]);
                 break;
             case "env":
                 var name = tokens.Expect(TokenKind.Word, "the name of a variable", EnvExample).Text;

@@ -12,7 +12,8 @@ internal sealed class LocalCache
     private const UnixFileMode Runnable = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     private readonly Lock _gate = new();
-    private readonly RecordFile _history;
+    private readonly RecordFile _history, _folderFile;
+    private readonly HashSet<string> _folders;
     private readonly string _files;
     private readonly List<BuildRecord> _records;
     private readonly Dictionary<string, BuildRecord> _byKey = [], _byName = [];
@@ -21,6 +22,8 @@ internal sealed class LocalCache
     public LocalCache(string folder)
     {
         (_history, _files) = (new RecordFile(Path.Combine(folder, "history")), Directory.CreateDirectory(Path.Combine(folder, "files")).FullName);
+        _folderFile = new RecordFile(Path.Combine(folder, "folders"));
+        _folders = [.. _folderFile.Read().Select(words => words[0])];
         _records = [.. _history.Read().Select(BuildRecord.Read).OfType<BuildRecord>()];
         _records.ForEach(record => _byKey[record.Key] = _byName[record.Name] = record);
     }
@@ -40,6 +43,23 @@ internal sealed class LocalCache
             _history.Append(record.ToWords());
             _records.Add(_byKey[record.Key] = _byName[record.Name] = record);
             _hasChanged = true;
+        }
+    }
+
+    /// <summary>Whether a build has put an output folder at this name.</summary>
+    public bool Owns(string name)
+    {
+        lock (_gate)
+            return _folders.Contains(name);
+    }
+
+    /// <summary>Lets later builds replace an output, if it is a folder.</summary>
+    public void Claim(string name)
+    {
+        lock (_gate)
+        {
+            if (name.EndsWith('/') && _folders.Add(name))
+                _folderFile.Append([name]);
         }
     }
 
@@ -72,7 +92,11 @@ internal sealed class LocalCache
         if (path.EndsWith('/'))
         {
             using var archive = File.OpenRead(PathOf(digest));
-            ArtifactArchive.Unpack(archive, path);
+            // The archive of an empty folder has no bytes.
+            if (archive.Length == 0)
+                Directory.CreateDirectory(path);
+            else
+                ArtifactArchive.Unpack(archive, path);
             return;
         }
         File.Copy(PathOf(digest), path);

@@ -123,6 +123,7 @@ public sealed class Workspace : IDisposable
     {
         var (scratch, path) = (CreateScratch(), PathOf(name.TrimEnd('/')));
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        cache.Claim(name);
         cache.CopyTo(digest, Path.Combine(scratch, name.EndsWith('/') ? "new/" : "new"));
         if (name.EndsWith('/') && Path.Exists(path))
             Directory.Move(path, Path.Combine(scratch, "old"));
