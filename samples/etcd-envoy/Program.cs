@@ -21,6 +21,9 @@ internal sealed class EtcdEnvoy(HttpClient http) : CruxEnvoy
     {
         if (app.Values.GetValueOrDefault("state") != "existing")
             return Form(app);
+        // With x0 all stay members, so that they can start again from their volumes.
+        if (app.Wanted == 0)
+            return Approve(app.Changes);
         var serving = app.Instances.Where(instance => instance.IsServing).ToList();
         var down = app.Changes.Where(change => !serving.Exists(instance => instance.Index == change.Index)).ToList();
         if (serving.Count == 0)
@@ -30,6 +33,8 @@ internal sealed class EtcdEnvoy(HttpClient http) : CruxEnvoy
         var leader = $"{(await CallAsync(serving[0], "maintenance/status", new { }))["leader"]}";
         var next = down.FirstOrDefault() ?? app.Changes.MinBy(change => IdOf(change.Index) == leader)!;
         var other = serving.Find(instance => instance.Index != next.Index) ?? serving[0];
+        if (next is { Kind: ChangeKind.Start, HasData: true } && !members.Exists(member => UrlOf(member) == PeerUrl(next.Address)))
+            return Defer($"m{next.Index} has the data of a removed member. Lower the count again, and run 'crux volume rm {app.Application}.{next.Index}.data'");
         if (down.Count == 0 && serving.Count < Math.Max(members.Count, app.Instances.Count))
             return Defer($"only {serving.Count} members serve");
         if (down.Count == 0 && IdOf(next.Index) == leader)
