@@ -10,7 +10,7 @@ namespace Crux.Cli.Begat;
 /// <summary><c>crux begat</c>: builds the targets of a Begatfile, alone or with a flock's cache.</summary>
 internal sealed class BegatCommand(GlobalOptions options)
 {
-    private const int MaxFileBytes = 8 << 20, MaxJobs = 1_024, MaxWorkers = 32;
+    private const int MaxFileBytes = 8 << 20, MaxJobs = 1_024;
 
     private readonly Argument<string[]> _targets = new("TARGET") { Description = "An output. Default: those of 'default', or all that no rule reads", Arity = ArgumentArity.ZeroOrMore };
     private readonly Option<string> _file = new("--file", "-f") { Description = "The rules", HelpName = "FILE", DefaultValueFactory = _ => "Begatfile" };
@@ -55,8 +55,8 @@ internal sealed class BegatCommand(GlobalOptions options)
         var (parsed, path, text) = (run.Parsed, run.Parsed.GetValue(_file)!, "");
         if (parsed.GetValue(_jobs) is < 1 or > MaxJobs)
             throw new Failure(ExitCode.Usage, $"--jobs is from 1 to {MaxJobs}.");
-        if (parsed.GetValue(_remote) && (node is null || parsed.GetValue(_jobs) > MaxWorkers))
-            throw new Failure(ExitCode.Usage, $"--remote needs an operator key and at most {MaxWorkers} jobs, and excludes --local and --graph.");
+        if (parsed.GetValue(_remote) && (node is null || parsed.GetValue(_jobs) > RemoteWorkers.MaxWorkers))
+            throw new Failure(ExitCode.Usage, $"--remote needs an operator key and at most {RemoteWorkers.MaxWorkers} jobs, and excludes --local and --graph.");
         if (!parsed.GetValue(_remote) && parsed.GetValue(_remoteSettings) is [_, ..])
             throw new Failure(ExitCode.Usage, "--remote-setting needs --remote.");
         try
@@ -89,7 +89,7 @@ internal sealed class BegatCommand(GlobalOptions options)
         var sandbox = new Sandbox(files.Root, !run.Parsed.GetValue(_noSandbox));
         var settings = new BuildOptions(report.Announcing((step, folder, token) => remote is null || step.IsLocal ? sandbox.RunAsync(step, folder, token) : remote.RunAsync(step, folder, token)))
         {
-            Jobs = run.Parsed.GetValue(_jobs) ?? Math.Min(Environment.ProcessorCount, remote is null ? MaxJobs : MaxWorkers),
+            Jobs = run.Parsed.GetValue(_jobs) ?? Math.Min(Environment.ProcessorCount, remote is null ? MaxJobs : RemoteWorkers.MaxWorkers),
             IsDryRun = isDryRun,
             Shared = shared,
             Report = report.Show,

@@ -13,8 +13,11 @@ namespace Crux.Cli.Begat;
 /// <param name="client">One that prints nothing.</param>
 internal sealed class RemoteWorkers(CommandRun run, PlacementClient client, string keyPath, string[] settings, Workspace files, bool mayUseBubblewrap) : IAsyncDisposable
 {
+    /// <summary>The command refuses more jobs than this.</summary>
+    public const int MaxWorkers = 32;
+
     private readonly WorkerJobs _jobs = new(client, keyPath, settings);
-    private readonly Channel<Worker> _idle = Channel.CreateUnbounded<Worker>();
+    private readonly Channel<Worker> _idle = Channel.CreateBounded<Worker>(MaxWorkers);
     private readonly SemaphoreSlim _starting = new(1);
     private readonly CancellationTokenSource _ending = new();
     private readonly List<Task> _calls = [];

@@ -38,7 +38,7 @@ internal static class Publisher
         using var build = exec is null ? await ProjectBuild.TryRunAsync(path, run.Terminal, cancellationToken) : null;
         using var progress = new ProgressLine(run.Terminal);
         using var image = isImage ? new LocalImage() : null;
-        var (entryPoint, packed) = image is null ? await PackAsync(path, keyPath, instance, exec, function, progress, cancellationToken) : default;
+        var (entryPoint, packed) = image is null ? await PackAsync(build?.Folder ?? path, keyPath, instance, exec, function, progress, cancellationToken) : default;
         using var upload = packed;
         var filename = Path.GetFileName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)));
         var record = image is null
