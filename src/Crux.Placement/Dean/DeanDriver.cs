@@ -171,7 +171,7 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
         if (spec.Secrets.Count == 0 || machine.Share?.Stored is not { } share || share.Assignments.FirstOrDefault(it => it.Spec.Id == spec.Id) is not { } stored)
             return spec;
         // Its files may have changed meanwhile, together with the manifest.
-        if ((spec = stored.Spec).Secrets.Count == 0)
+        if ((spec = EnvoyValues.Bind(stored.Spec, share)).Secrets.Count == 0)
             return spec;
         var manifest = new Document(share.Manifests[stored.Assignment.Digest].Memory).Manifest ?? throw new InstanceRefusedException("This fulcrum can't read the service's manifest. Upgrade it.");
         return SpecMapper.Reveal(spec, await node.Get<ManifestSystem>().ReadSecretsAsync(manifest, spec.Secrets.Select(secret => secret.Name), cancellationToken));

@@ -29,7 +29,8 @@ public sealed class EtcdEnvoyTests
         await flock.CruxAsync("apply", flock.Write("etcd.khan", list), "--wait");
         var writer = flock.Asked.Host.Start("writer", "sh", [flock.Write("writer.sh", Writer), .. flock.Nodes.Select(node => $"{node.Host.Address}")]);
 
-        await flock.CruxAsync("apply", flock.Write("etcd.khan", list.Replace("10000", "20000")), "--wait");
+        await flock.CruxAsync("secret", "set", "etcd3", "count", "--file", flock.Write("count", "20000"));
+        await flock.CruxAsync("apply", flock.Write("etcd.khan", list.Replace("10000", "\"${secret.count}\"")), "--wait");
         var order = Regex.Matches(await flock.CruxAsync("logs", "etcdenvoy1"), "Update m.*").Select(match => match.Value).ToList();
         Assert.Equal(3, order.DistinctBy(line => line.Split(' ')[1]).Count());
         Assert.DoesNotContain("the leader", order[0] + order[1]);
@@ -54,5 +55,22 @@ public sealed class EtcdEnvoyTests
         await flock.CruxAsync("apply", orphan);
         await flock.UntilAsync(["why", "idle1"], output => output.Contains("its envoy absent1, which is not connected"));
         Assert.Contains("1 of 1 serving", await flock.CruxAsync("apply", orphan, "--force", "--wait"));
+    }
+
+    [Fact]
+    [Trait("Length", "Long")]
+    public async Task The_sample_starts_again_after_x0_and_adds_no_member_with_the_data_of_a_removed_one()
+    {
+        await using var flock = await RunningFlock.CreateAsync(3);
+        await flock.StartAndSealAsync();
+        await flock.UntilAsync(["lists"], _ => true);
+        var list = File.ReadAllText(Path.Combine(Programs.Root, "samples/etcd-envoy/etcd.khan"));
+        await flock.CruxAsync("publish", Path.GetDirectoryName(Programs.Built("samples/etcd-envoy", "EtcdEnvoy"))!, "--as", "etcdenvoy1_1");
+        foreach (var count in new[] { "x3", "x0", "x3", "x2" })
+            await flock.CruxAsync("apply", flock.Write("etcd.khan", list.Replace("x3", count)), "--wait");
+
+        await flock.CruxAsync("apply", flock.Write("etcd.khan", list));
+        await flock.UntilAsync(["why", "etcd3"], output => output.Contains("crux volume rm etcd3.2.data"));
+        Assert.Equal(2, (await flock.PsAsync("etcd3")).Count);
     }
 }
