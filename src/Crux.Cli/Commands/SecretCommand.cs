@@ -79,10 +79,9 @@ internal static class SecretCommand
                 Paragraph.Write(terminal.Out, terminal, new Cell(" "), "stays with you, off the machines, with a copy in a safe. It signs what changes trust.");
                 terminal.Out.WriteLine();
                 terminal.Out.WriteLine("Next, on each machine where fulcrum is installed, as root:");
-                terminal.Out.WriteLine($"  install -m 600 -o crux -g crux {Path.GetFileName(flockPath)} /etc/crux/");
-                terminal.Out.WriteLine($"  systemctl restart fulcrum     # with Flock '{name}', Bloc and FlockFile in /etc/crux/appsettings.json");
+                terminal.Out.WriteLine($"  fulcrum join {Path.GetFileName(flockPath)}");
                 terminal.Out.WriteLine("Or by hand, as any user:");
-                terminal.Out.WriteLine($"  fulcrum run --flock {name} --bloc main --flock-file {Path.GetFileName(flockPath)} --state ./state --socket ./reeve.sock");
+                terminal.Out.WriteLine($"  fulcrum run --flock {name} --bloc hall1 --flock-file {Path.GetFileName(flockPath)} --state ./state --socket ./reeve.sock");
             });
         return ExitCode.Ok;
     }
