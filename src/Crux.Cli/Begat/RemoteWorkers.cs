@@ -82,7 +82,7 @@ internal sealed class RemoteWorkers(CommandRun run, PlacementClient client, stri
         var reason = "";
         try
         {
-            var code = await SignedCall.RunAsync(client, keyPath, command, requests.AsStream(), Receive, _ending.Token);
+            var code = await SignedCall.RunAsync(client, keyPath, command, requests.AsStream(), Receive, _ending.Token, isInputAlwaysRead: true);
             reason = $"It exited with {code}. {reason}";
         }
         catch (Exception problem) when (problem is Failure or RpcException or OperationCanceledException or IOException)

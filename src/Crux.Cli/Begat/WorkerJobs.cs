@@ -32,7 +32,7 @@ internal sealed class WorkerJobs(PlacementClient client, string keyPath, string[
             }
             """);
         if (file.Errors is [var error, ..])
-            throw new Failure(ExitCode.Usage, error.Render(file.Path, file.Text));
+            throw new Failure(ExitCode.Usage, $"--remote-setting: {error.Message} {error.Suggestion}");
         _lists.Add(name);
         await ApplyCommand.ApplyAsync(client, file, keyPath, new Waiting(""), waits: false, cancellationToken);
         for (var until = DateTime.UtcNow.AddSeconds(StartSeconds); DateTime.UtcNow < until; await Task.Delay(Poll, cancellationToken))

@@ -14,13 +14,15 @@ internal static class SignedCall
 
     /// <summary>Returns the command's exit code.</summary>
     /// <param name="command">With the node's id.</param>
-    public static async Task<int> RunAsync(PlacementClient client, string keyPath, NodeCommand command, Stream input, Action<ExecOutput> show, CancellationToken cancellationToken)
+    /// <param name="isInputAlwaysRead">The input then can't block the relaying node's other calls, and needs no connection of its own.</param>
+    public static async Task<int> RunAsync(
+        PlacementClient client, string keyPath, NodeCommand command, Stream input, Action<ExecOutput> show, CancellationToken cancellationToken, bool isInputAlwaysRead = false)
     {
         using var key = OperatorOrders.Read(keyPath);
         var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
         using var call = new CommandDesk.CommandDeskClient(client.Node.Invoker).Run(cancellationToken: cancellationToken);
         // A write fails when the node has ended the call. The reason is in the replies.
-        await call.RequestStream.WriteAsync(new CommandRequest { NodeId = command.NodeId, WithInput = input != Stream.Null }, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await call.RequestStream.WriteAsync(new CommandRequest { NodeId = command.NodeId, WithInput = input != Stream.Null && !isInputAlwaysRead }, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Task? sending = null;
         await foreach (var reply in call.ResponseStream.ReadAllAsync(cancellationToken))
         {
