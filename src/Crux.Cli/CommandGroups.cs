@@ -12,7 +12,7 @@ internal static partial class CommandGroups
     [
         ("Run programs", ["run", "begat", "publish", "plan", "apply", "update", "delete", "restart", "rebalance", "job", "khan"]),
         ("Inspect programs", ["ps", "logs", "jobs", "exec", "connect", "why", "whatif", "lists", "muster", "services", "lookup", "health"]),
-        ("Set up and secure a flock", ["secret", "flock", "node", "operator", "trust", "key", "audit"]),
+        ("Set up and secure a flock", ["secret", "flock", "node", "operator", "horde", "trust", "key", "audit"]),
         ("Inspect and troubleshoot a flock", ["status", "doctor", "members", "leader", "boot", "watch", "log"]),
         ("Monitor", ["dashboard", "top", "events", "calls", "bundle"]),
         ("Store data", ["manifest", "volume", "info", "files", "s3"]),

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Crux.Cli.Hordes;
 using Crux.Cli.Json;
 using Crux.Cli.Text;
 using Crux.Protos;
@@ -25,6 +26,9 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
     public string? Host => IsGiven(options.Socket) && !IsGiven(options.Host) ? null : parsed.GetValue(options.Host);
 
     public string SocketPath => parsed.GetValue(options.Socket)!;
+
+    /// <summary>The horde that the command's own arguments name; it overrides the option and the environment.</summary>
+    public string? NamedHorde { get; init; }
 
     /// <summary>Gives the answer: one line of JSON, written as the command ends, or what <paramref name="table"/> writes for people at once.</summary>
     public void Answer<T>(Func<T> json, Action<Terminal> table)
@@ -70,10 +74,12 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
     public Task<int> AskAsync(Func<NodeConnection, CancellationToken, Task<int>> command, CancellationToken cancellationToken) => GuardAsync(
         async token =>
         {
-            if (Host is { } host)
-                return await AskThereAsync(host, command, token);
+            var horde = HordeChoice.Of(CruxCommand.PathOf(parsed), NamedHorde ?? parsed.GetValue(options.Horde), terminal.Variable(HordeNames.Variable));
+                if (Host is { } host)
+                return await AskThereAsync(host, horde, command, token);
             using var node = await NodeConnection.OpenAsync(SocketPath, Timeout, token);
-            return await AskOpenAsync(node, command, token);
+            await node.EnterAsync(horde, token);
+                return await AskOpenAsync(node, command, token);
         },
         cancellationToken);
 
@@ -155,10 +161,11 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
 
     private bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };
 
-    private async Task<int> AskThereAsync(string host, Func<NodeConnection, CancellationToken, Task<int>> command, CancellationToken cancellationToken)
+    private async Task<int> AskThereAsync(string host, string horde, Func<NodeConnection, CancellationToken, Task<int>> command, CancellationToken cancellationToken)
     {
-        using var remote = new RemoteNode(host, parsed.GetValue(options.OperatorKey), parsed.GetValue(options.NodeId), Timeout);
+        using var remote = new RemoteNode(host, parsed.GetValue(options.OperatorKey), parsed.GetValue(options.NodeId), Timeout) { IsForHorde = horde.Length > 0 };
         using var node = await NodeConnection.OpenAsync(remote, Timeout, cancellationToken);
+        await node.EnterAsync(horde, cancellationToken);
         if (remote.IsToTell)
             await LearnAsync(remote.Known, node, cancellationToken);
         return await AskOpenAsync(node, command, cancellationToken);
@@ -216,7 +223,7 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         StatusCode.PermissionDenied => (ExitCode.Refused, problem.Status.Detail),
         StatusCode.FailedPrecondition => (ExitCode.Refused, problem.Status.Detail),
         StatusCode.Unavailable or StatusCode.Internal when problem.Status.DebugException is not null && Host is { } host => (ExitCode.Refused,
-            $"The node at {host} ended the connection. Possible causes: it does not accept this operator key, the key has too many connections, the network failed, or the node is stopping. See 'crux operator list' on a node."),
+            $"The node at {host} ended the connection. Possible causes: it does not accept this operator key, the key has too many connections, the network failed, or the node is stopping. See 'crux operator list' on a node. The key of a horde needs --horde."),
         StatusCode.Unavailable or StatusCode.Internal when problem.Status.DebugException is not null => (ExitCode.Unreachable,
             $"The process on the socket {SocketPath} is not a node, or the node is stopping. See 'systemctl status fulcrum'."),
         StatusCode.Unavailable => (ExitCode.Unreachable, $"The node is stopping: {problem.Status.Detail}. See 'systemctl status fulcrum'."),

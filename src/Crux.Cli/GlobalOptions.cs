@@ -44,6 +44,7 @@ internal sealed class GlobalOptions
             HelpName = "ID",
             Recursive = true,
         };
+        Horde = UnsetVariable.Refuse(new Option<string?>("--horde") { Description = $"Act in this horde; also {HordeNames.Variable}", HelpName = "NAME", Recursive = true });
         Json = new Option<bool>("--json") { Description = "Answer with one JSON object (schema: docs/cli.md)", Recursive = true };
         Timeout = new Option<TimeSpan>("--timeout")
         {
@@ -67,6 +68,8 @@ internal sealed class GlobalOptions
     public Option<string?> Host { get; }
 
     public Option<string?> NodeId { get; }
+
+    public Option<string?> Horde { get; }
 
     /// <summary>Only of the commands that give orders.</summary>
     public Option<string[]> Believe { get; } = new("--believe") { Description = "Sign despite a failed check of the node's answer; the error message gives the ID", HelpName = "ID" };

@@ -1,7 +1,9 @@
 using System.Net.Sockets;
 using Crux.Machines.Flock.Authority;
+using Crux.Placement.Hordes;
 using Crux.Protos;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 
 namespace Crux.Cli;
@@ -13,7 +15,10 @@ internal sealed class NodeConnection : IDisposable
     private const int MaxAnswerBytes = 64 << 20;
 
     private readonly GrpcChannel _channel;
+    private readonly AsyncLocal<string?> _hordeOfFlow = new();
     private ClaimedAuthority? _authority;
+    private HordeListing? _hordeRecords;
+    private string _horde = "";
 
     private NodeConnection(Stream first, Func<CancellationToken, Task<Stream>> connect, DateTime deadline)
     {
@@ -33,7 +38,7 @@ internal sealed class NodeConnection : IDisposable
                 ConnectCallback = async (_, token) => Interlocked.Exchange(ref opened, null) ?? await connect(token),
             },
         });
-        var invoker = Invoker = _channel.CreateCallInvoker();
+        var invoker = Invoker = _channel.Intercept(headers => Horde.Length == 0 ? headers : [.. headers, new(HordeNames.Header, Horde)]);
         Operator = new Operator.OperatorClient(invoker);
         Reeve = new Reeve.ReeveClient(invoker);
         Rules = new RuleDesk.RuleDeskClient(invoker);
@@ -56,6 +61,30 @@ internal sealed class NodeConnection : IDisposable
     public KeyNames.KeyNamesClient KeyNames { get; }
 
     public HealthDesk.HealthDeskClient Health { get; }
+
+    /// <summary>The horde to which the node limits each call; empty for none. Setting it affects only the present asynchronous flow.</summary>
+    public string Horde
+    {
+        get => _hordeOfFlow.Value ?? _horde;
+        set => _hordeOfFlow.Value = value;
+    }
+
+    /// <summary>What the node says of the horde that was entered.</summary>
+    public HordeBook Hordes => field ??= HordeBook.Of(_hordeRecords?.Entries ?? []);
+
+    /// <summary>Limits all further calls to a horde. It fails on a node that would ignore the limit.</summary>
+    public async Task EnterAsync(string horde, CancellationToken cancellationToken)
+    {
+        if ((_horde = horde).Length == 0)
+            return;
+        if (horde == (await GetAuthorityAsync(cancellationToken)).Reply.Flock)
+            _horde = "";
+        else
+            _hordeRecords = await new HordeDesk.HordeDeskClient(Invoker).ReadAsync(new(), Within(cancellationToken));
+    }
+
+    /// <summary>A name as it is signed.</summary>
+    public string Qualify(string name) => HordeNames.Qualify(Horde, name);
 
     /// <summary>Connects to the node behind the socket.</summary>
     /// <exception cref="Failure">Nobody is there; the message says what to do.</exception>

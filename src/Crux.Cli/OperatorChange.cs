@@ -77,7 +77,7 @@ internal static class OperatorChange
         return (order.Sequence, orphans.Count);
     }
 
-    private static byte[] ReadPublic(string path)
+    public static byte[] ReadPublic(string path)
     {
         try
         {

@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Crux.Node;
+using Crux.Services.Hordes;
 
 namespace Crux.Cli;
 
@@ -45,6 +46,9 @@ internal sealed class RemoteNode : IDisposable
     /// <summary>Where the node is.</summary>
     public NetAddress Address => _address;
 
+    /// <summary>Whether the key may be one that only a horde knows.</summary>
+    public bool IsForHorde { get; init; }
+
     /// <summary>Connects, and knows that it is the node that was meant.</summary>
     /// <exception cref="Failure">Nobody is there, or somebody else; the message says what to do.</exception>
     public async Task<Stream> ConnectAsync(CancellationToken cancellationToken)
@@ -58,9 +62,10 @@ internal sealed class RemoteNode : IDisposable
         {
             await socket.ConnectAsync(_address.ToEndPoint(), patience.Token);
             tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
-            await tls.AuthenticateAsClientAsync(
-                PinnedCertificate.ClientOptions(_certificate, certificate => (shown = IdOf(certificate)) is { } id && (_pinned is { } pin ? id == pin : Known.Contains(id))),
-                patience.Token);
+            var options = PinnedCertificate.ClientOptions(_certificate, certificate => (shown = IdOf(certificate)) is { } id && (_pinned is { } pin ? id == pin : Known.Contains(id)));
+            if (IsForHorde)
+                options.TargetHost = IHordeAccess.ServerName;
+            await tls.AuthenticateAsClientAsync(options, patience.Token);
             return tls;
         }
         catch (Exception problem)

@@ -1,4 +1,5 @@
 using Crux.Machines.Flock.Authority;
+using Crux.Placement.Hordes;
 
 namespace Crux.Cli;
 
@@ -12,7 +13,7 @@ internal static class SignerRoles
         var (claimed, ownKey) = (scrutiny.Claimed, OperatorRoster.KeyOf(key.PublicKey));
         // What this key signed needs no proof from the node.
         if (signer == ownKey)
-            return OperatorRole.Operate;
+            return OperatorRole.Trust;
         var known = new KnownFlocks(keyPath);
         // Every key that has met a flock disputes the empty root.
         var hasMetRoot = !scrutiny.IsRootDisputed && known.Disputes(claimed.Flock, root: "");
@@ -27,6 +28,10 @@ internal static class SignerRoles
         Remember(known, claimed.Flock, seen with { RosterSequence = shown });
         return signer == claimed.Root ? OperatorRole.Root : claimed.ProveRoster().Find(signer)?.Role ?? OperatorRole.None;
     }
+
+    /// <summary>Judges the records of hordes by proved roles.</summary>
+    public static HordeAuthority Judge(HordeBook book, OrderScrutiny scrutiny, string keyPath, IReadOnlyList<string> believed, string action) =>
+        new(book, $"{scrutiny.Claimed.Reply.Bloc}/{scrutiny.Claimed.Reply.Flock}", signer => Prove(scrutiny, keyPath, believed, signer, action));
 
     private static void Remember(KnownFlocks known, string flock, KnownFlock seen)
     {

@@ -21,11 +21,12 @@ public sealed record KhanList(IReadOnlyList<Service> Services, IReadOnlyList<Kha
     public const int MaxErrors = 50;
 
     /// <summary>Parses and checks a list. Never throws for bad text.</summary>
-    public static KhanList Read(string text)
+    /// <param name="horde">If given, services get their full names, except after <c>uses</c> and in templates.</param>
+    public static KhanList Read(string text, string horde = "")
     {
         if (text.Length > KhanText.MaxBytes)
             return new([], [new KhanError(1, 1, 1, $"The list is larger than {KhanText.MaxBytes / 1024} KiB.", "Split it into several lists.")]);
-        var tokens = new TokenReader(Lexer.Split(KhanText.Normalize(text)));
+        var tokens = new TokenReader(Lexer.Split(KhanText.Normalize(text))) { Horde = horde };
         var names = new NamedSets();
         var services = new StatementParser(tokens, names).ReadAll();
         ListChecker.Check(services, names, tokens);

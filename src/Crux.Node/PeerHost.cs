@@ -42,7 +42,7 @@ internal sealed class PeerHost : IAsyncDisposable
         Action<IServiceCollection> services, Action<IEndpointRouteBuilder> map)
     {
         (_address, _tls, _connections, _operators) = (address, tls, connections, operators);
-        var handshake = new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(tls.Server), HandshakeTimeout = HandshakeLimit };
+        var handshake = new TlsHandshakeCallbackOptions { OnConnection = context => tls.GreetAsync(context.ClientHelloInfo.ServerName, context.CancellationToken), HandshakeTimeout = HandshakeLimit };
         _host = new GrpcHost(
             loggers,
             port,

@@ -1,5 +1,6 @@
 using Crux.Pastiche.Cache;
 using Crux.Pastiche.Transfers;
+using Crux.Services.Hordes;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -22,7 +23,8 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
         using var use = node.Store.Use(sum);
         try
         {
-            await ReceiveAsync(sum, header.SizeBytes, requestStream, responseStream, cancellation);
+            // An operator of a horde must prove that it has the content, which may be another horde's.
+            await ReceiveAsync(sum, header.SizeBytes, CallerHorde.Find(context) is { IsGuest: true }, requestStream, responseStream, cancellation);
             await ReplicateAsync(sum, (FileMarks)header.Marks, responseStream, cancellation);
         }
         catch (InvalidDataException)
@@ -117,9 +119,9 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
         }
     }
 
-    private async Task ReceiveAsync(Checksum sum, long sizeBytes, IAsyncStreamReader<PutRequest> parts, IServerStreamWriter<PutReply> replies, CancellationToken cancellation)
+    private async Task ReceiveAsync(Checksum sum, long sizeBytes, bool needsProof, IAsyncStreamReader<PutRequest> parts, IServerStreamWriter<PutReply> replies, CancellationToken cancellation)
     {
-        var isMissing = !await node.Verifier.VerifyAsync(sum, cancellation);
+        var isMissing = !await node.Verifier.VerifyAsync(sum, cancellation) || needsProof;
         using var incoming = node.Intake.NewFile();
         if (isMissing)
             await incoming.OpenAsync(sizeBytes, cancellation);

@@ -10,6 +10,7 @@ public static class BuiltInSystems
     public static IReadOnlyList<SystemEntry> List { get; } =
     [
         new("info", context => new GroupInfoSystem(context)),
+        new("hordes", context => new Hordes.HordeSystem(context)),
         new("manifests", context => new Store.Manifests.ManifestSystem(context)),
         new("pastiche", context => new Pastiche.PasticheSystem(context)),
         new("muster", context => new Muster.MusterSystem(context)),

@@ -58,9 +58,13 @@ public static class InstanceStates
         Stage = Assignments.StageOf(report.Traffic).ToString().ToLowerInvariant(),
     };
 
+    /// <param name="horde">Empty for all.</param>
+    internal static bool IsIn(string horde, string fullName) => horde.Length == 0 || HordeNames.HordeOf(fullName) == horde;
+
     internal static bool Matches(StateRequest request, InstanceState instance) =>
         (request.IncludeStopped || instance.State != Stopped)
         && (request.Service.Length == 0 || request.Service == instance.Name || request.Service == instance.Status.Instance)
+        && IsIn(request.Horde, instance.Name)
         && (request.List.Length == 0 || request.List == instance.List)
         && (request.Node.Length == 0 || request.Node == instance.Node || request.Node == Convert.ToHexStringLower(instance.NodeId.Span));
 }

@@ -24,6 +24,7 @@ try
         "burn" => await Burner.RunAsync(arguments, stopping.Token),
         "tls" => await TlsCost.RunAsync(arguments, stopping.Token),
         "streams" => await Streams.RunAsync(arguments, stopping.Token),
+        "hold" => await Streams.HoldAsync(arguments, stopping.Token),
         "serve" => await Server.RunAsync(arguments, stopping.Token),
         _ => Usage(),
     };
@@ -62,7 +63,8 @@ static int Usage()
                garbage --bind IP --to IP:PORT --copy HEX [--per-second N] [--seconds N] [--bytes N]
                tls --socket PATH [--runs N] [--calls N]
                streams --socket PATH --caller-socket PATH [--streams N]
-               channel --socket PATH --selector API [--channels N] [--calls N]
+               hold --socket PATH --selector NAME
+          channel --socket PATH --selector API [--channels N] [--calls N]
         """);
     return 2;
 }

@@ -40,6 +40,16 @@ internal static class Streams
         return 0;
     }
 
+    /// <summary>Opens one stream to a selector, says so, and exits when it ends.</summary>
+    public static async Task<int> HoldAsync(Arguments arguments, CancellationToken stopping)
+    {
+        await using var channel = CruxChannel.For(arguments.Required("selector"), options => options.Socket = arguments.Required("socket"));
+        var stream = await OpenAsync(channel, stopping);
+        Say("open", Stopwatch.GetTimestamp());
+        Say("ended", await EndAsync(stream, stopping));
+        return 0;
+    }
+
     private static async Task<AsyncServerStreamingCall<HealthCheckResponse>> OpenAsync(CruxChannel channel, CancellationToken stopping)
     {
         while (true)

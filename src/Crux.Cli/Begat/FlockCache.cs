@@ -44,6 +44,8 @@ internal sealed class FlockCache(CommandRun run, GlobalOptions options, NodeConn
     {
         var keyPath = run.Parsed.GetValue(options.OperatorKey)!;
         var scrutiny = await node.GetScrutinyAsync(keyPath, cancellationToken);
+        if (node.Horde.Length > 0)
+            return new FlockCache(run, options, node, keyPath, scrutiny, []) { Warning = "A horde has no shared cache, so only this machine's was used." };
         var listing = await new Store.Wire.Info.InfoClient(node.Invoker).ListAllAsync(Prefix, MusterLookup.Within(node, cancellationToken));
         return new FlockCache(run, options, node, keyPath, scrutiny, listing.Items.ToDictionary(item => item.Key[Prefix.Length..], item => item.Value));
     }
@@ -59,7 +61,7 @@ internal sealed class FlockCache(CommandRun run, GlobalOptions options, NodeConn
 
     public async Task StoreAsync(string key, string[] digests, Func<string, string> pathOf, CancellationToken cancellationToken)
     {
-        if (Interlocked.Add(ref _stored, digests.Length) > MaxOutputs || await TryAsync(UploadAsync, cancellationToken))
+        if (node.Horde.Length > 0 || Interlocked.Add(ref _stored, digests.Length) > MaxOutputs || await TryAsync(UploadAsync, cancellationToken))
             return;
         _isStoreFailing = true;
 

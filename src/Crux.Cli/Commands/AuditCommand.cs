@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Crux.Cli.Hordes;
 using Crux.Cli.Json;
 using Crux.Cli.Placement;
 using Crux.Cli.Text;
@@ -20,7 +21,7 @@ internal static class AuditCommand
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);
-            return run.AskAsync((node, stop) => ShowAsync(run, node, parsed.GetValue(options.OperatorKey), stop), token);
+            return run.AskAsync((node, stop) => node.Horde.Length > 0 ? HordeAudit.ShowAsync(run, node, stop) : ShowAsync(run, node, parsed.GetValue(options.OperatorKey), stop), token);
         });
         return command;
     }
@@ -38,8 +39,9 @@ internal static class AuditCommand
         var overruled = RuleHistory.FindOverruled(read.Select(it => it.Order).OfType<OperatorOrder>()).ToHashSet();
         var orders = read.Select(it => Read(it.TakenUnixMs, it.Order, signatures, overruled, names)).ToList();
         var (commands, unread) = await CommandAudit.ReadAsync(run, node, signatures, cancellationToken);
+        var ofHordes = unread.Length > 0 ? [] : await HordeAudit.ReadAsync(node, cancellationToken);
         run.Answer(
-            () => new AuditJson(orders, reply.Problem, commands),
+            () => new AuditJson(orders, reply.Problem, commands, ofHordes),
             terminal =>
             {
                 if (orders.Count == 0)
@@ -52,6 +54,7 @@ internal static class AuditCommand
                     table.Add(order.TakenAt, $"{order.Sequence}", order.Verified ? new Cell(order.SignedBy, Tone.Good) : new Cell("not by us", Tone.Bad), new Cell(order.Kind, Tone.Strong), Shown(order));
                 table.Write(terminal);
                 CommandAudit.Write(terminal, commands);
+                HordeAudit.Write(terminal, ofHordes);
             });
         run.Warn(reply.Problem);
         run.Warn(unread);

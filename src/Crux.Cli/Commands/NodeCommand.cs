@@ -13,6 +13,7 @@ internal static class NodeCommand
     {
         NodeAttributeCommands.CreateSet(terminal, options),
         NodeAttributeCommands.CreateUnset(terminal, options),
+        Hordes.AssignCommand.Create(terminal, options),
         Placement.ChangeCommands.CreateDrain(terminal, options),
         Placement.ChangeCommands.CreateUndrain(terminal, options),
         NodeSafeToStopCommand.Create(terminal, options),

@@ -95,7 +95,7 @@ internal static class TrustChangeCommands
                     terminal.Out.WriteLine($"Revision {after.Revision}, order {order.Sequence}; {node.Spread}.");
                 });
             sheet.WarnOfLost(run);
-            TrustTargets.TellOfModes(run, sheet.Set, after, wanted);
+            TrustTargets.TellOfModes(run, sheet.Group, sheet.Set, after, wanted);
             foreach (var unknown in await TrustTargets.UnknownAsync(node, sheet.Group, TrustTargets.Named(wanted), stop))
                 run.Warn($"Nothing called '{unknown}' is registered now. If the name is wrong, undo the change: 'crux trust rules', then 'crux trust drop ID' or 'crux trust mode unset NAME'. See 'crux services' for what there is.");
             return await afterwards(node, wanted, stop);

@@ -76,12 +76,12 @@ internal static class TrustSeenCommands
         method = method is null ? null : WhyHints.InFull(sheet.Set, caller, target, method);
         // Without a method: one that no rule can name, so that only rules about all methods speak of it.
         var path = method is null ? "/-/-" : method.Contains('/', StringComparison.Ordinal) ? $"/{method}" : $"/-/{method}";
-        var question = RuleQuestion.Ask(sheet.Set, caller, target, path);
+        var question = RuleQuestion.Ask(sheet.Set, caller, target, path, target.Group == sheet.Group ? null : await Hordes.PeerCommand.FindAccessAsync(node, target.Group, cancellationToken));
         var isPermitted = question.Verdict.IsPermitted && !IsForNeighbours(question, method);
         var partial = method is null ? RuleQuestion.AboutSome(sheet.Set, caller, target) : [];
         var bans = sheet.Set.Bans.Where(ban => IsAbout(ban, caller.Name, target.Name)).ToList();
         var misses = question.Misses.Replace(path, method ?? "all methods", StringComparison.Ordinal);
-        var isBuiltIn = question.Deciding is { } deciding && BuiltInRules.All.Contains(deciding);
+        var isBuiltIn = question.Deciding is { } deciding && (BuiltInRules.All.Contains(deciding) || !sheet.Set.Rules.Contains(deciding));
         run.Answer(
             () => new WhyJson(
                 isPermitted, question.Verdict.Ground switch { TrustGround.Allowed => "allowed", TrustGround.Denied => "denied", _ => "noRule" }, TrustCommand.Word(question.Verdict.Mode),
@@ -209,7 +209,7 @@ internal static class TrustSeenCommands
             });
         sheet.WarnOfLost(run);
         run.Warn(FindPage(sheet, calls, proposals) ?? "");
-        TrustTargets.TellOfModes(run, sheet.Set, after, changes);
+        TrustTargets.TellOfModes(run, sheet.Group, sheet.Set, after, changes);
         return ExitCode.Ok;
     }
 

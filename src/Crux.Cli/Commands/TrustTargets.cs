@@ -27,8 +27,10 @@ internal static class TrustTargets
         await ListAsync(node, cancellationToken) is { } services ? services.Entries : [];
 
     /// <summary>A first rule makes a service strict, which is what one wants and not what one may expect; without its last one it is open again.</summary>
-    public static void TellOfModes(CommandRun run, RuleSet before, RuleSet after, IReadOnlyList<RuleChange> changes)
+    public static void TellOfModes(CommandRun run, string group, RuleSet before, RuleSet after, IReadOnlyList<RuleChange> changes)
     {
+        // A rule that lets another group into a horde does not change who in the horde may call.
+        changes = [.. changes.Where(change => change.Rule is not { } rule || rule.To.Group == group || rule.To.Group == rule.From.Group || !HordeNames.Holds(rule.To.Group))];
         foreach (var closed in RulesOf(changes, RuleChangeKind.Add).Where(to => ModeOf(before, to) != TrustMode.Strict && ModeOf(after, to) == TrustMode.Strict))
             run.Warn($"Calls to {closed} that no rule allows are refused from now on. See what passed so far with 'crux trust log', or go back with 'crux trust mode learn {closed}'.");
         foreach (var opened in RulesOf(changes, RuleChangeKind.Drop).Where(to => ModeOf(before, to) == TrustMode.Strict && ModeOf(after, to) != TrustMode.Strict))

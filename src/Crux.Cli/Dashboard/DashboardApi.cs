@@ -8,6 +8,7 @@ using Crux.Cli.Text;
 using Crux.Monitoring;
 using Crux.Pastiche;
 using Crux.Placement;
+using Crux.Placement.Hordes;
 using Crux.Protos;
 using Google.Protobuf;
 using Grpc.Core;
@@ -37,6 +38,9 @@ internal sealed class DashboardApi(CommandRun run, NodeConnection node)
     {
         try
         {
+            // A dashboard that was started in a horde stays there.
+            if (node.Horde.Length == 0 && route != "GET /hordes" && HordeNames.Holds(Query(context, "horde")))
+                node.Horde = Query(context, "horde");
             await (route == "GET /logs" ? SendLogsAsync(context) : SendAsync(context, await AskAsync(context, route)));
         }
         catch (Exception problem) when (problem is RpcException or Failure && !context.RequestAborted.IsCancellationRequested)
@@ -62,6 +66,7 @@ internal sealed class DashboardApi(CommandRun run, NodeConnection node)
         return route switch
         {
             "GET /status" => await node.Operator.GetStatusAsync(new(), within),
+            "GET /hordes" => new { Fixed = node.Horde, Names = (await new HordeDesk.HordeDeskClient(node.Invoker).ReadAsync(new() { Full = true }, within)).Hordes.Select(it => it.Name) },
             "GET /doctor" => await node.Operator.ExamineAsync(new(), within),
             "GET /keepers" => await new Store.Wire.Info.InfoClient(node.Invoker).GetStatusAsync(new(), within),
             "GET /members" => (await node.Operator.ListMembersAsync(new(), within)).Members.Select(it => new { it.Name, it.Rack, it.Address, it.Version, it.Unreachable }),

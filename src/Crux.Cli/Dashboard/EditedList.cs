@@ -15,11 +15,13 @@ internal static class EditedList
     /// <exception cref="Failure">The list has errors, which the message shows.</exception>
     public static async Task<ListBody> ResolveAsync(PlacementClient client, string name, string text, CancellationToken cancellationToken)
     {
+        if (HordeNames.HordeOf(name) is { Length: > 0 } horde)
+            throw new Failure(ExitCode.Usage, $"Choose the horde {horde} in the side bar to plan this list.");
         var applied = await client.GetListsAsync(name, cancellationToken) is [var stored] && SignedDocument.TryRead(stored.Document.Memory, out var document)
             ? ListBody.Parser.ParseFrom(document.Body.Span)
             : new();
         var published = (await MusterLookup.ListAsync(client.Node, new(), cancellationToken)).Select(it => it.Record).Where(record => !MusterRules.NeedsApproval(record));
-        return Resolve(name, text, applied, published.ToLookup(record => record.Api));
+        return new(Resolve(name, text, applied, published.ToLookup(record => record.Api))) { Version = ListFormat.VersionFor(client.Node.Horde), Horde = client.Node.Horde };
     }
 
     internal static ListBody Resolve(string name, string text, ListBody applied, ILookup<string, MusterRecord> published)

@@ -11,12 +11,11 @@ internal static class MusterCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var horde = UnsetVariable.Refuse(new Option<string?>("--horde") { Description = "Only this horde; the flock's name is the only one", HelpName = "HORDE" });
         var api = UnsetVariable.Refuse(new Option<string?>("--api") { Description = "Only the instances of this api", HelpName = "API" });
         var instance = PublishCommand.InstanceOption("--instance", "Only this instance");
         var command = new TaughtCommand("muster", "Lists the published programs, and where each is held and running.")
         {
-            Options = { horde, api, instance },
+            Options = { api, instance },
             Subcommands =
             {
                 MusterChangeCommands.CreateRemove(terminal, options), MusterChangeCommands.CreateKeep(terminal, options, api), MusterChangeCommands.CreateApprove(terminal, options),
@@ -26,7 +25,7 @@ internal static class MusterCommand
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);
-            var filter = new ListMusterRequest { Horde = parsed.GetValue(horde) ?? "", Api = parsed.GetValue(api) ?? "", Instance = parsed.GetValue(instance)?.ToString() ?? "" };
+            var filter = new ListMusterRequest { Api = parsed.GetValue(api) ?? "", Instance = parsed.GetValue(instance)?.ToString() ?? "" };
             return run.AskAsync((node, stop) => ShowAsync(run, node, filter, stop), token);
         });
         return command;

@@ -32,7 +32,9 @@ internal static class Publisher
             throw new Failure(ExitCode.Refused, $"There is nothing at {path}. Name a program, its directory or its tar(.gz) archive. An image in a registry starts with docker://.");
         using var key = OperatorOrders.Read(keyPath);
         var flock = (await node.GetAuthorityAsync(cancellationToken)).Reply;
-        DemandRole(flock, key, keyPath);
+        var horde = node.Horde.Length > 0 ? node.Horde : flock.Flock;
+        if (!node.Hordes.Grants.Contains(OperatorRoster.KeyOf(key.PublicKey).ToString()))
+            DemandRole(flock, key, keyPath);
         var existing = (await MusterLookup.ListAsync(node, new ListMusterRequest { Instance = instance.ToString() }, cancellationToken)).FirstOrDefault().Record;
 
         using var build = exec is null ? await ProjectBuild.TryRunAsync(path, run.Terminal, cancellationToken) : null;
@@ -42,10 +44,10 @@ internal static class Publisher
         using var upload = packed;
         var filename = Path.GetFileName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)));
         var record = image is null
-            ? entryPoint.ToRecord(flock.Flock, instance, filename, upload.Checksum, upload.SizeBytes)
+            ? entryPoint.ToRecord(horde, instance, filename, upload.Checksum, upload.SizeBytes)
             : new MusterRecord(await LoadAsync(image, path, arch, progress, cancellationToken))
             {
-                Horde = flock.Flock,
+                Horde = horde,
                 Api = instance.Api,
                 Instance = instance.ToString(),
                 Filename = filename,

@@ -1,4 +1,4 @@
 namespace Crux.Cli.Json;
 
 /// <summary><c>crux audit --json</c>.</summary>
-internal sealed record AuditJson(IReadOnlyList<AuditOrderJson> Orders, string Problem, IReadOnlyList<Placement.AuditedCommandJson> Commands);
+internal sealed record AuditJson(IReadOnlyList<AuditOrderJson> Orders, string Problem, IReadOnlyList<Placement.AuditedCommandJson> Commands, IReadOnlyList<Hordes.HordeActionJson> Hordes);

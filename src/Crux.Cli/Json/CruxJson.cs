@@ -56,6 +56,7 @@ internal sealed partial class CruxJson : JsonSerializerContext
         [
             new CruxJson(),
             new Begat.BegatJson(),
+            new Hordes.HordesJson(),
             new Overlay.OverlayJson(),
             new Placement.PlacementJson(),
             new Info.InfoJson(),

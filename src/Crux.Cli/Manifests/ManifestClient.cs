@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Crux.Cli.Files;
 using Crux.Cli.Info;
+using Crux.Placement.Hordes;
 using Crux.Store.Manifests;
 using Crux.Store.Wire;
 using Google.Protobuf;
@@ -51,7 +52,8 @@ internal sealed class ManifestClient(CommandRun run, NodeConnection node, string
         using var key = OperatorOrders.Read(keyPath!);
         var scrutiny = await node.GetScrutinyAsync(keyPath!, cancellationToken);
         var flockId = $"{scrutiny.Claimed.Reply.Bloc}/{scrutiny.Claimed.Reply.Flock}";
-        string? ProblemOf(Manifest manifest) => manifest.FindProblem(app, flockId, signer => SignerRoles.Prove(scrutiny, keyPath!, node.Believed, signer, "signed this manifest"));
+        var roles = SignerRoles.Judge(node.Hordes, scrutiny, keyPath!, node.Believed, "signed this manifest").RolesIn(node.Horde, HordeRights.Deploy);
+        string? ProblemOf(Manifest manifest) => manifest.FindProblem(node.Qualify(app), flockId, roles);
 
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
@@ -64,7 +66,7 @@ internal sealed class ManifestClient(CommandRun run, NodeConnection node, string
                 body.LimitAllowedNodes(current.AllowedNodes);
             edit(body);
             var last = current ?? (await GetHistoryAsync()).LastOrDefault();
-            (body.App, body.Version, body.ChangedUnixMs) = (app, (last?.Version ?? 0) + 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+            (body.App, body.Version, body.ChangedUnixMs) = (node.Qualify(app), (last?.Version ?? 0) + 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
             if (ManifestRules.FindProblem(body) is { } problem)
                 throw new Failure(ExitCode.Refused, $"Nothing was changed: {problem}.");
             var next = Manifest.Sign(key, flockId, body);

@@ -7,7 +7,7 @@ namespace Crux.Cli.Manifests;
 internal sealed record ManifestJson(
     string App, long Version, string ChangedAt, IReadOnlyDictionary<string, string> Values, IReadOnlyList<string> Secrets, IReadOnlyList<string> AllowedNodes)
 {
-    public static ManifestJson Of(Manifest manifest) => new(
-        manifest.App, manifest.Version, Words.At(manifest.ChangedUnixMs), new OrderedDictionary<string, string>(manifest.Values.OrderBy(pair => pair.Key, NaturalOrder.Instance)),
+    public static ManifestJson Of(Manifest manifest, NodeConnection node) => new(
+        node.Horde.Length > 0 ? HordeNames.LocalOf(manifest.App) : manifest.App, manifest.Version, Words.At(manifest.ChangedUnixMs), new OrderedDictionary<string, string>(manifest.Values.OrderBy(pair => pair.Key, NaturalOrder.Instance)),
         [.. manifest.Secrets.Keys.Order(NaturalOrder.Instance)], manifest.AllowedNodes);
 }

@@ -23,7 +23,7 @@ internal static class ManifestReadCommands
             var manifest = await client.GetAsync(client.Run.Parsed.GetValue(version));
             if (client.Run.Parsed.GetValue(key) is not { } name)
             {
-                client.Run.Answer(() => ManifestJson.Of(manifest), screen => Print(ManifestJson.Of(manifest), screen));
+                client.Run.Answer(() => ManifestJson.Of(manifest, client.Node), screen => Print(ManifestJson.Of(manifest, client.Node), screen));
                 return ExitCode.Ok;
             }
             var value = manifest.Values.GetValueOrDefault(name) ?? throw (manifest.Secrets.ContainsKey(name)
@@ -46,7 +46,7 @@ internal static class ManifestReadCommands
             Examples = [("crux manifest export shop4 --format yaml > shop4.yaml", "to edit and import")],
         }.ForApp(terminal, options, async client =>
         {
-            var manifest = ManifestJson.Of(await client.GetAsync(client.Run.Parsed.GetValue(version)));
+            var manifest = ManifestJson.Of(await client.GetAsync(client.Run.Parsed.GetValue(version)), client.Node);
             client.Run.Answer(() => manifest, screen =>
             {
                 screen.Out.Write(SettingsFile.Write(manifest.Values, client.Run.Parsed.GetValue(format)!));
@@ -65,8 +65,8 @@ internal static class ManifestReadCommands
         var authority = await client.Node.GetAuthorityAsync(client.Call.CancellationToken);
         var history = await client.GetHistoryAsync() is { Count: > 0 } kept ? kept : throw client.Missing;
         var roster = authority.ProveRoster();
-        string SignerOf(Manifest manifest) => manifest.FindProblem(client.App, $"{authority.Reply.Bloc}/{authority.Reply.Flock}", _ => Machines.Flock.Authority.OperatorRole.Operate) is null
-            ? manifest.Signer == authority.Root ? "root" : roster.Find(manifest.Signer)?.Name ?? $"{manifest.Signer} (not an operator)"
+        string SignerOf(Manifest manifest) => manifest.FindProblem(client.Node.Qualify(client.App), $"{authority.Reply.Bloc}/{authority.Reply.Flock}", _ => Machines.Flock.Authority.OperatorRole.Operate) is null
+            ? manifest.Signer == authority.Root ? "root" : roster.Find(manifest.Signer)?.Name ?? client.Node.Hordes.Grants[manifest.Signer.ToString()].FirstOrDefault()?.Record.Grant.Name ?? $"{manifest.Signer} (not an operator)"
             : "(invalid signature)";
 
         List<ManifestVersionJson> versions =
@@ -82,9 +82,10 @@ internal static class ManifestReadCommands
     public static Command CreateList(Terminal terminal, GlobalOptions options) => new TaughtCommand("list", "Lists the applications that have a manifest.")
     {
         Examples = [("crux manifest list", "with their versions")],
-    }.Asking(terminal, options, async (run, info, call) =>
+    }.Connecting(terminal, options, async (run, node, stop) =>
     {
-        List<ManifestJson> manifests = [.. ManifestClient.ManifestsIn(await info.ListAllAsync(ManifestKeys.Current, call)).Select(ManifestJson.Of)];
+        var (info, call) = (new Store.Wire.Info.InfoClient(node.Invoker), node.Within(stop));
+        List<ManifestJson> manifests = [.. ManifestClient.ManifestsIn(await info.ListAllAsync(ManifestKeys.Current, call)).Select(it => ManifestJson.Of(it, node))];
         var table = new TextTable("APP", "VERSION", "VALUES", "SECRETS", "CHANGED");
         manifests.ForEach(it => table.Add(new Cell(it.App, Tone.Strong), $"{it.Version}", $"{it.Values.Count}", $"{it.Secrets.Count}", it.ChangedAt));
         run.Answer(() => new ManifestListJson(manifests), manifests.Count > 0 ? table.Write : screen => screen.Out.WriteLine("No manifests. 'crux manifest set APP KEY=VALUE' makes one."));

@@ -104,7 +104,7 @@ internal static class SecretCommands
     private static async Task<int> SetAsync(ManifestClient client, string key, string text)
     {
         var root = (await client.Node.GetAuthorityAsync(client.Call.CancellationToken)).Reply.OperatorKey;
-        var secret = OperatorKey.IsPublicKey(root.Span) ? SecretCodec.Seal(client.App, text, root.Span) : throw new Failure(ExitCode.Refused, "The node shows no root key. Ask another node.");
+        var secret = OperatorKey.IsPublicKey(root.Span) ? SecretCodec.Seal(client.Node.Qualify(client.App), text, root.Span) : throw new Failure(ExitCode.Refused, "The node shows no root key. Ask another node.");
         var wasPlain = false;
         var code = await client.ChangeAsync(
             body =>

@@ -92,7 +92,7 @@ internal static class BundleCommand
             var name = string.Join('-', words.TakeWhile(word => word[0] != '-')) + ".json";
             progress.Show($"Collecting {name}");
             await using var output = new StringWriter();
-            await CruxCommand.RunAsync([.. words, .. shared, "--json"], new Terminal { Out = output, Error = TextWriter.Null, Variable = run.Terminal.Variable }, cancellationToken);
+            await CruxCommand.RunAsync([.. words, .. shared, "--json"], new Terminal { Out = output, Error = TextWriter.Null, Variable = name => name == HordeNames.Variable ? null : run.Terminal.Variable(name) }, cancellationToken);
             cancellationToken.ThrowIfCancellationRequested();
             var answer = output.ToString() is { Length: > 0 } text ? JsonNode.Parse(text)! : throw new Failure(ExitCode.Interrupted, "No bundle was written.");
             files[name] = BundleFilter.Clean(answer)!.ToJsonString(Form);

@@ -22,7 +22,7 @@ internal static class CommandAudit
         }
         catch (RpcException problem) when (!cancellationToken.IsCancellationRequested)
         {
-            return ([], problem.StatusCode == StatusCode.Unimplemented ? "" : "Uses of 'crux exec' and 'crux volume rm' are not shown, because group info did not answer. See 'crux info status'.");
+            return ([], problem.StatusCode == StatusCode.Unimplemented ? "" : "Changes in hordes and uses of 'crux exec' and 'crux volume rm' are not shown, because group info did not answer. See 'crux info status'.");
         }
     }
 

@@ -52,7 +52,7 @@ internal static class ExecCommand
         var (service, index) = LogsCommand.Split(name);
         var state = await client.GetStateAsync(new StateRequest { Service = service, Node = node }, cancellationToken);
         // The id is what gets signed, so it is checked here, whatever the node says of it.
-        var prefix = $"{(InstanceName.TryParse(service, out var exact, out _) ? exact.Api : service)}.{(index is null ? "" : $"{index}.")}";
+        var prefix = $"{client.Node.Qualify(InstanceName.TryParse(service, out var exact, out _) ? exact.Api : service)}.{(index is null ? "" : $"{index}.")}";
         return PlacementText.InOrder(state.Instances).OrderBy(it => it.Outdated).FirstOrDefault(it => it.Status.Pid != 0 && it.State != InstanceStates.Unknown && IsMeant(it.Status.Id))
             ?? throw new Failure(ExitCode.No, $"No instance of '{name}' has a running process. See 'crux ps {service}'. {state.Unavailable}".TrimEnd());
 

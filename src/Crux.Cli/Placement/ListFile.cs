@@ -52,7 +52,7 @@ internal sealed record ListFile(string Path, string Name, string Text)
         // More likely a truncated file than a wish to stop everything.
         if (List.Services.Count == 0)
             throw new Failure(ExitCode.No, $"{Path} has no 'run' statement; nothing was changed. To stop all that the list runs, use 'crux delete {Name}'.");
-        var body = new ListBody { Version = ListFormat.Version, Name = Name, Source = Text, Templates = { Surroundings.Templates } };
+        var body = new ListBody { Version = ListFormat.VersionFor(client.Node.Horde), Horde = client.Node.Horde, Name = Name, Source = Text, Templates = { Surroundings.Templates } };
         var images = new ListImages(client, this, keyPath);
         var errors = new List<KhanError>();
         foreach (var service in List.Services.Where(service => service.Program is { IsInstalled: false, Image: null or "" }))

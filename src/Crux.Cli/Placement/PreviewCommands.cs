@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Crux.Cli.Hordes;
 using Crux.Cli.Text;
 using Crux.Placement;
 
@@ -32,12 +33,13 @@ internal static class PreviewCommands
     private static async Task<int> ShowAsync(PlacementClient client, PreviewRequest request, CancellationToken cancellationToken)
     {
         var reply = await client.Calls.PreviewAsync(request, client.Options(cancellationToken));
-        client.Run.Answer(() => new PlanJson([.. reply.LostNodes], [.. reply.Services.Select(ServiceChangeJson.Of)]), terminal => Write(terminal, reply));
+        reply.Admission = request.List is null ? null : reply.Admission;
+        client.Run.Answer(() => new PlanJson([.. reply.LostNodes], [.. reply.Services.Select(ServiceChangeJson.Of)], VerdictJson.Of(reply.Admission)), terminal => Write(terminal, reply));
         foreach (var warning in reply.Warnings)
             client.Run.Warn(warning);
         foreach (var service in reply.Services.Where(service => service.Unplaced > 0))
             client.Run.Warn(PlacementText.Shortfall(service.Name, service.Wanted, service.Unplaced, service.Rules));
-        return reply.Services.Any(service => service.Unplaced > 0) ? ExitCode.No : ExitCode.Ok;
+        return reply.Services.Any(service => service.Unplaced > 0) || VerdictJson.Of(reply.Admission) is { Admitted: false } ? ExitCode.No : ExitCode.Ok;
     }
 
     private static void Write(Terminal terminal, PreviewReply reply)
@@ -60,5 +62,9 @@ internal static class PreviewCommands
         terminal.Out.WriteLine(reply.Services.Count == 0
             ? "Nothing would change."
             : $"{string.Join(", ", Actions.Select(action => $"{reply.Services.Sum(service => service.Totals.GetValueOrDefault(action))} to {action}"))}.");
+        if (VerdictJson.Of(reply.Admission) is not { } verdict)
+            return;
+        verdict.Write(terminal, isChange: true);
+        terminal.Out.WriteLine(verdict.Admitted ? "The horde admits this list." : "The horde denies this list.");
     }
 }

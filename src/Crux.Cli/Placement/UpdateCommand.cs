@@ -51,6 +51,8 @@ internal static class UpdateCommand
     {
         if (string.IsNullOrEmpty(keyPath))
             throw new Failure(ExitCode.Usage, $"This needs an operator key: name it with --operator-key FILE or {GlobalOptions.OperatorKeyVariable}.");
+        if (HordeNames.HordeOf(name) is { Length: > 0 } horde)
+            throw new Failure(ExitCode.Usage, $"Name its horde apart: crux update {HordeNames.LocalOf(name)} --horde {horde}");
         using var key = OperatorOrders.Read(keyPath);
         var (list, running) = (await client.GetListsAsync("", cancellationToken)).SelectMany(it => it.Instances.Select(instance => (it, InstanceName.Parse(instance)))).FirstOrDefault(it => it.Item2.Api == name);
         if (list is null)
@@ -60,7 +62,7 @@ internal static class UpdateCommand
         var wanted = Choose(running, to, published);
         var record = await MusterLookup.FindAsync(client.Node, keyPath, wanted.ToString(), cancellationToken) ?? throw new Failure(ExitCode.No, $"{wanted} was just removed. See 'crux muster {name}'.");
         var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
-        var body = new UpdateBody { Version = ListFormat.Version, List = list.Hash, Artifact = ListFormat.ArtifactOf(record), Newest = published[0].ToString() };
+        var body = new UpdateBody { Version = ListFormat.VersionFor(client.Node.Horde), Horde = client.Node.Horde, List = list.Hash, Artifact = ListFormat.ArtifactOf(record), Newest = published[0].ToString() };
         var document = SignedDocument.Sign(key, ListFormat.UpdateKind, $"{flock.Bloc}/{flock.Flock}", body.ToByteArray());
         var reply = await client.Calls.UpdateAsync(new ApplyRequest { Document = ByteString.CopyFrom(document) }, client.Options(cancellationToken));
         var watched = new StateRequest { Service = name };

@@ -47,7 +47,7 @@ internal static class VolumeCommand
             var several => throw new Failure(ExitCode.Usage, $"{id} is on {string.Join(" and ", several.Select(it => it.Node))}. Choose one with --node."),
         };
         if (volume.Path.Length > 0)
-            await SignedCall.RunAsync(client, keyPath, new NodeCommand { NodeId = volume.NodeId, RemoveVolume = id }, Stream.Null, _ => { }, cancellationToken);
+            await SignedCall.RunAsync(client, keyPath, new NodeCommand { NodeId = volume.NodeId, RemoveVolume = client.Node.Qualify(id) }, Stream.Null, _ => { }, cancellationToken);
         // Proctor would bind it again for as long as the node's last report has it.
         for (var watch = Stopwatch.StartNew(); (await ListAsync(client, cancellationToken)).Exists(it => (it.Id, it.NodeId) == (id, volume.NodeId) && it.Path.Length > 0); await Task.Delay(LookPeriod, cancellationToken))
         {

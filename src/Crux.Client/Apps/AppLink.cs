@@ -32,7 +32,7 @@ internal sealed record AppLink(string Socket, string Name)
 
     public GrpcChannel Open() => GrpcChannel.ForAddress("http://reeve", new GrpcChannelOptions
     {
-        HttpHandler = new SocketsHttpHandler { ConnectCallback = (_, cancellation) => ConnectAsync(cancellation), UseProxy = false, EnableMultipleHttp2Connections = true },
+        HttpHandler = HordeHeader.AddTo(new SocketsHttpHandler { ConnectCallback = (_, cancellation) => ConnectAsync(cancellation), UseProxy = false, EnableMultipleHttp2Connections = true }),
         DisposeHttpClient = true,
         MaxReceiveMessageSize = ReeveLink.MaxAnswerBytes,
         ThrowOperationCanceledOnCancellation = true,

@@ -12,6 +12,9 @@ internal sealed record Offering(string Id, string Instance, string NetId, NodeId
     /// <summary>The fraction of all calls that it gets while an update has it on trial; 0 otherwise.</summary>
     public double Share { get; init; }
 
+    /// <summary>Whether it is in a peer's flock, whose nodes are not in this one's view.</summary>
+    public bool IsForeign { get; init; }
+
     /// <summary>Where it is found, whatever key it shows.</summary>
     public string Place => $"{Id} {Address}";
 
@@ -36,6 +39,7 @@ internal sealed record Offering(string Id, string Instance, string NetId, NodeId
         return new($"{node}/{entry.InstanceId}", entry.Instance, entry.NetId, node, address, Convert.ToHexString(entry.KeyHash.Span), offer.Tier, Convert.ToHexString(entry.NextKeyHash.Span))
         {
             Share = offer.Share,
+            IsForeign = offer.Foreign,
         };
     }
 }

@@ -30,7 +30,7 @@ internal sealed class ReeveLink : IDisposable
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
             UseProxy = false,
         };
-        _channel = GrpcChannel.ForAddress("http://reeve", new GrpcChannelOptions { HttpHandler = _handler, MaxReceiveMessageSize = MaxAnswerBytes });
+        _channel = GrpcChannel.ForAddress("http://reeve", new GrpcChannelOptions { HttpHandler = HordeHeader.AddTo(_handler), MaxReceiveMessageSize = MaxAnswerBytes });
         Reeve = new Reeve.ReeveClient(_channel);
         Heartbeater = new Heartbeater.HeartbeaterClient(_channel);
         Rules = new Rules.RulesClient(_channel);

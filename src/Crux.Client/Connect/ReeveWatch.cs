@@ -38,6 +38,8 @@ internal sealed class ReeveWatch(ReeveLink link, Selector selector, TimeSpan res
 
     public bool IsAnswering => _isAnswering;
 
+    public string Caller { get; init; } = "";
+
     public async Task RunAsync(CancellationToken stop)
     {
         using var holdTimer = link.Time.CreateTimer(_ => EndHold(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -56,7 +58,7 @@ internal sealed class ReeveWatch(ReeveLink link, Selector selector, TimeSpan res
 
     private async Task WatchAsync(CancellationToken stop)
     {
-        using var call = link.Reeve.Watch(new WatchRequest { Selector = ToProto() }, cancellationToken: stop);
+        using var call = link.Reeve.Watch(new WatchRequest { Selector = ToProto(), Caller = Caller }, cancellationToken: stop);
         var isNewReeve = true;
         await foreach (var reply in call.ResponseStream.ReadAllAsync(stop))
         {
@@ -77,7 +79,7 @@ internal sealed class ReeveWatch(ReeveLink link, Selector selector, TimeSpan res
             var epoch = Volatile.Read(ref _answers);
             try
             {
-                var reply = await link.Reeve.FindAsync(new FindRequest { Selector = ToProto() }, deadline: Deadline(), cancellationToken: stop);
+                var reply = await link.Reeve.FindAsync(new FindRequest { Selector = ToProto(), Caller = Caller }, deadline: Deadline(), cancellationToken: stop);
                 // An answer that a push overtook may be the older one; the next rescan looks again.
                 if (_isAnswering && Volatile.Read(ref _answers) == epoch)
                     Apply(reply, isNewReeve: false);

@@ -105,7 +105,7 @@ internal sealed class CallGate
     private TrustVerdict Note(LiveCall call, TrustParty target, TrustVerdict verdict)
     {
         if (verdict.Ground == TrustGround.NoRule && call.Method.IsGuarded)
-            return verdict with { Mode = TrustMode.Learn };
+            return verdict with { Mode = call.Peer.Party.Group == target.Group ? TrustMode.Learn : TrustMode.Strict };
         _reports.Add(call.Peer.Party, target, call.Method.Path, verdict);
         return verdict;
     }

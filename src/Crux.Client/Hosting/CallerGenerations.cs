@@ -13,7 +13,7 @@ internal sealed class CallerGenerations
     public const int MaxCallers = 4096;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(NodeId Node, string Service), Known> _known = [];
+    private readonly Dictionary<(NodeId Node, string Group, string Service), Known> _known = [];
     private long _uses;
 
     /// <summary>Whether a caller's key still counts; learns from it where it is newer than those before.</summary>
@@ -24,11 +24,11 @@ internal sealed class CallerGenerations
         problem = "";
         lock (_lock)
         {
-            if (!_known.TryGetValue((caller.Node, caller.Service), out var known))
+            if (!_known.TryGetValue((caller.Node, caller.Group, caller.Service), out var known))
             {
                 if (_known.Count >= MaxCallers)
                     _known.Remove(_known.MinBy(pair => pair.Value.LastUse).Key);
-                _known.Add((caller.Node, caller.Service), known = new Known());
+                _known.Add((caller.Node, caller.Group, caller.Service), known = new Known());
             }
             known.LastUse = ++_uses;
             if (caller.Generation < known.Oldest)

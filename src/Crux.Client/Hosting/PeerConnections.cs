@@ -24,7 +24,7 @@ internal sealed class PeerConnections : IDisposable
 
     private static readonly TimeSpan RemindingPause = TimeSpan.FromSeconds(1);
 
-    private readonly Dictionary<(NodeId Node, string Service), int> _byCaller = [];
+    private readonly Dictionary<(NodeId Node, string Group, string Service), int> _byCaller = [];
     private readonly Lock _gate = new();
     private readonly Dictionary<ConnectionContext, PeerStatement> _open = [];
     private readonly TrustedNodes _nodes;
@@ -58,13 +58,13 @@ internal sealed class PeerConnections : IDisposable
         }
         finally
         {
-            SocketClose.Then(connection, () => Remove(connection, (caller.Node, caller.Service)));
+            SocketClose.Then(connection, () => Remove(connection, (caller.Node, caller.Group, caller.Service)));
         }
     }
 
     /// <summary>Ends the connections under keys that <paramref name="newer"/> says count no more.</summary>
     public void EndOlder(PeerStatement newer) =>
-        Find(other => other.Generation < newer.Oldest && other.Node == newer.Node && other.Service == newer.Service)
+        Find(other => other.Generation < newer.Oldest && other.Node == newer.Node && other.Group == newer.Group && other.Service == newer.Service)
             .ForEach(connection => connection.Abort(new ConnectionAbortedException("The caller's key was taken back.")));
 
     /// <summary>Asks the callers of these connections to come by new ones; their calls finish where they are.</summary>
@@ -107,16 +107,16 @@ internal sealed class PeerConnections : IDisposable
     {
         lock (_gate)
         {
-            var held = _byCaller.GetValueOrDefault((caller.Node, caller.Service));
+            var held = _byCaller.GetValueOrDefault((caller.Node, caller.Group, caller.Service));
             if (held >= MaxPerCaller || _open.Count >= MaxConnections)
                 return false;
-            _byCaller[(caller.Node, caller.Service)] = held + 1;
+            _byCaller[(caller.Node, caller.Group, caller.Service)] = held + 1;
             _open.Add(connection, caller);
             return true;
         }
     }
 
-    private void Remove(ConnectionContext connection, (NodeId Node, string Service) caller)
+    private void Remove(ConnectionContext connection, (NodeId Node, string Group, string Service) caller)
     {
         lock (_gate)
         {

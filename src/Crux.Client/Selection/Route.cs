@@ -55,7 +55,7 @@ internal sealed class Route : IAsyncDisposable
         _identity.Changed += Arrange;
         process.Nodes.Changed += Arrange;
         process.Turns.Changed += Arrange;
-        _watch = new ReeveWatch(process.Link, selector, options.RescanPeriod, options.HoldPeriod, Publish);
+        _watch = new ReeveWatch(process.Link, selector, options.RescanPeriod, options.HoldPeriod, Publish) { Caller = _identity.Name };
         _absence = new Absence(selector, process.Link, _watch, _identity);
         // The watch outlives the call in whose flow the route happens to be made, and is no part of its trace.
         using (ExecutionContext.SuppressFlow())
@@ -225,7 +225,7 @@ internal sealed class Route : IAsyncDisposable
             _renewals++;
         _generation = turn.Generation;
         // The flock knows better than the registry which nodes are gone, and sooner.
-        foreach (var offer in _offers.Where(offer => !_process.Nodes.IsGone(offer.Node)))
+        foreach (var offer in _offers.Where(offer => !HasLostNode(offer)))
             offered.TryAdd($"{offer.Place} {offer.Pin} {_identity.Life} {_renewals}", offer);
         foreach (var endpoint in _endpoints.Values)
             endpoint.Offering = _byPlace[endpoint.Offering.Place].FirstOrDefault(offer => offer.Pin == endpoint.Offering.Pin, endpoint.Offering);
@@ -269,7 +269,7 @@ internal sealed class Route : IAsyncDisposable
         var now = _time.GetElapsedTime(_start);
         foreach (var (key, endpoint) in _endpoints)
         {
-            var isAway = _process.Nodes.IsGone(endpoint.Offering.Node);
+            var isAway = HasLostNode(endpoint.Offering);
             var isSilent = isAway && (endpoint.State != EndpointState.Ready || endpoint.WentWithNode);
             if (!isSilent)
                 _vigils.End(endpoint);
@@ -293,6 +293,8 @@ internal sealed class Route : IAsyncDisposable
         _leaving.AddRange(retired);
     }
 
+    private bool HasLostNode(Offering offer) => !offer.IsForeign && _process.Nodes.IsGone(offer.Node);
+
     // An operator said so: it would answer, and must not be asked.
     private bool IsForbidden(Endpoint endpoint) => endpoint.IsVoid || _process.Nodes.IsShutOut(endpoint.Offering.Node);
 
@@ -301,11 +303,11 @@ internal sealed class Route : IAsyncDisposable
         _byPlace[endpoint.Offering.Place].Any(offer => !endpoint.Offering.IsPinned(offer.Pin) && offer.Pin != endpoint.PinBefore);
 
     private bool CanBeCalled(Endpoint endpoint) =>
-        endpoint.State == EndpointState.Ready && !IsForbidden(endpoint) && !IsOutdated(endpoint) && (endpoint.HasSurvived || !_process.Nodes.IsGone(endpoint.Offering.Node));
+        endpoint.State == EndpointState.Ready && !IsForbidden(endpoint) && !IsOutdated(endpoint) && (endpoint.HasSurvived || !HasLostNode(endpoint.Offering));
 
     private void LookAfter(Endpoint endpoint)
     {
-        if (_process.Nodes.IsGone(endpoint.Offering.Node))
+        if (HasLostNode(endpoint.Offering))
         {
             if (endpoint.State is EndpointState.Ready or EndpointState.Retired && !IsForbidden(endpoint))
                 endpoint.AskForSurvival();

@@ -12,6 +12,9 @@ public abstract record NodeSet
     /// <summary><c>all</c>.</summary>
     public sealed record All : NodeSet;
 
+    /// <summary>Nodes that are chosen outside the list.</summary>
+    public sealed record Chosen(Func<NodeId, bool> Contains) : NodeSet;
+
     /// <summary><c>label(KEY)</c>: the nodes that have the attribute.</summary>
     public sealed record Label(string Key) : NodeSet;
 

@@ -48,6 +48,12 @@ public sealed record Service
     /// <summary>Sets that a node must be in because of what the program is. Their text is the rule that <c>crux why</c> shows.</summary>
     public IReadOnlyList<NodeSet> Needs { get; init; } = [];
 
+    /// <summary>The nodes of its horde; null for all. Its text is the rule that <c>crux why</c> shows.</summary>
+    public NodeSet? Within { get; init; }
+
+    /// <summary>What it shares with the other services of its horde. No new instance is placed beyond it.</summary>
+    public Resources? Quota { get; init; }
+
     /// <summary>The statement's block.</summary>
     public ProgramSettings Program { get; init; } = new();
 

@@ -14,6 +14,7 @@ public static class Planner
         var refusals = input.Refusals.Where(refusal => nodes.Has(refusal.Node)).ToLookup(refusal => refusal.Service, refusal => (nodes.IndexOf(refusal.Node), refusal.Reason));
         var bound = input.Bound.ToLookup(it => it.Slot.Service);
         var services = ServiceOrder.ForPlanning(input.Services);
+        var usedByHorde = new Dictionary<string, Resources>();
 
         // What runs reserves its resources first, so that a new service can't push out one that comes later in the order.
         foreach (var service in services)
@@ -23,7 +24,12 @@ public static class Planner
         foreach (var service in services)
         {
             Reserve(service, -1);
-            var plan = new ServicePlanner(service, nodes, sets, refusals[service.Name], service.Program.Volumes.Count > 0 ? bound[service.Name] : []).Plan(present[service.Name], movesLeft);
+            // A lowered quota must not keep a running instance from moving.
+            var room = service.Quota is { } quota
+                ? Math.Max(present[service.Name].DistinctBy(slot => slot.Index).Count(), quota.RoomFor(service.Program, usedByHorde.GetValueOrDefault(HordeNames.HordeOf(service.Name))))
+                : int.MaxValue;
+            var plan = new ServicePlanner(service, nodes, sets, refusals[service.Name], service.Program.Volumes.Count > 0 ? bound[service.Name] : []) { Room = room }.Plan(present[service.Name], movesLeft);
+            Charge(service, plan.Slots.Count);
             movesLeft -= plan.Rebalanced;
             sets.Remember(plan);
             plans.Add(plan);
@@ -33,7 +39,16 @@ public static class Planner
         void Reserve(Service service, int sign)
         {
             foreach (var slot in present[service.Name].DistinctBy(slot => slot.Index))
+            {
                 nodes.Reserve(nodes.IndexOf(slot.Node), input.Outdated.GetValueOrDefault(slot, service.Program), sign);
+                Charge(service, sign);
+            }
+        }
+
+        void Charge(Service service, int count)
+        {
+            if (service.Quota is not null && HordeNames.HordeOf(service.Name) is var horde)
+                usedByHorde[horde] = usedByHorde.GetValueOrDefault(horde).Plus(service.Program, count);
         }
     }
 }

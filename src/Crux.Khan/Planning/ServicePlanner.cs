@@ -20,10 +20,15 @@ internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvalua
     /// <summary>The nodes that may get a new instance.</summary>
     private IEnumerable<int> Candidates => Enumerable.Range(0, nodes.Count).Where(node => _allowed[node] && !_refusals.ContainsKey(node));
 
+    /// <summary>With this many instances, its horde's quota allows no further one.</summary>
+    public int Room { get; init; } = int.MaxValue;
+
     public ServicePlan Plan(IEnumerable<Slot> present, int maxMoves)
     {
         if (!sets.Active.HasAllSet())
             Restrict("draining", sets.Active);
+        if (service.Within is not null)
+            Restrict(service.Within.Text, sets.Evaluate(service.Within));
         if (service.On is not null)
             Restrict($"on {service.On.Text}", sets.Evaluate(service.On));
         foreach (var set in service.Where)
@@ -32,7 +37,7 @@ internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvalua
             Restrict(set.Text, sets.Evaluate(set));
         present = _bound.Values.Select(it => it.Slot).Where(slot => nodes.Has(slot.Node)).Concat(present.Where(slot => !_bound.ContainsKey(slot.Index)));
         var allowed = SetEvaluator.SizeOf(_allowed);
-        var wanted = service.On is not null ? allowed : (int)Math.Clamp(sets.Evaluate(service.Count, allowed), service.Min, service.Max);
+        var wanted = service.On is not null ? allowed : (int)Math.Clamp(sets.Evaluate(service.Count, allowed, service.Within), service.Min, service.Max);
         foreach (var key in service.Apart.Where(key => key != "node"))
             Restrict($"apart {key} (the node has no {key})", sets.Evaluate(new NodeSet.Label(key)));
 
@@ -77,7 +82,7 @@ internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvalua
         var picker = new NodePicker(Candidates, nodes, _occupancy);
         foreach (var index in Enumerable.Range(0, wanted).Where(index => !_placed.ContainsKey(index) && !_bound.ContainsKey(index)))
         {
-            if (picker.Place() is not { } node)
+            if (_placed.Count >= Room || picker.Place() is not { } node)
                 return;
             _placed[index] = node;
         }
@@ -86,7 +91,7 @@ internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvalua
     private void FillEveryNode()
     {
         var index = 0;
-        foreach (var node in Candidates.Except([.. _placed.Values]).Where(node => _occupancy.FindObstacle(node) is null))
+        foreach (var node in Candidates.Except([.. _placed.Values]).Where(node => _placed.Count < Room && _occupancy.FindObstacle(node) is null))
         {
             while (_bound.ContainsKey(index) || !_placed.TryAdd(index, node))
                 index++;
@@ -119,7 +124,7 @@ internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvalua
     {
         var served = service.On is null ? [] : _placed.Values.ToHashSet();
         var obstacles = Enumerable.Range(0, nodes.Count).Where(node => _allowed[node] && !served.Contains(node))
-            .Select(node => _refusals.TryGetValue(node, out var reason) ? $"refused by the node: {reason}" : _occupancy.FindObstacle(node));
+            .Select(node => _placed.Count >= Room ? "the horde's quota is used up" : _refusals.TryGetValue(node, out var reason) ? $"refused by the node: {reason}" : _occupancy.FindObstacle(node));
         _rules.AddRange(obstacles.OfType<string>().CountBy(rule => rule).Select(it => (it.Key, it.Value)));
         var held = _bound.Where(it => service.On is null && it.Key < wanted && !_placed.ContainsKey(it.Key))
             .Select(it => it.Value.Rule + (nodes.Has(it.Value.Slot.Node) ? "" : ", which is away")).Take(MaxVolumesNamed).ToList();

@@ -25,6 +25,7 @@ internal sealed class SetEvaluator(NodeTable nodes)
             return members;
         return _known[set] = set switch
         {
+            NodeSet.Chosen chosen => Filter(node => chosen.Contains(nodes[node].Id)),
             NodeSet.Label label => Filter(node => nodes[node].ValueOf(label.Key) is not null),
             NodeSet.Comparison comparison => Filter(node => Holds(comparison, nodes[node].ValueOf(comparison.Key))),
             NodeSet.NodesOf other => Filter(NodesOf(other.Service).ToHashSet().Contains),
@@ -36,12 +37,12 @@ internal sealed class SetEvaluator(NodeTable nodes)
     }
 
     /// <param name="allowed">The number of nodes that a percentage refers to.</param>
-    public long Evaluate(Count count, int allowed) => count switch
+    public long Evaluate(Count count, int allowed, NodeSet? within) => count switch
     {
         Count.Number number => number.Value,
         Count.Percent percent => (((long)allowed * percent.Value) + 99) / 100,
-        Count.Size size => SizeOf(Evaluate(size.Set)),
-        Count.Arithmetic sum => Math.Clamp(Apply(Evaluate(sum.Left, allowed), sum.Operator, Evaluate(sum.Right, allowed)), int.MinValue, int.MaxValue),
+        Count.Size size => SizeOf(within is null ? Evaluate(size.Set) : new BitArray(Evaluate(size.Set)).And(Evaluate(within))),
+        Count.Arithmetic sum => Math.Clamp(Apply(Evaluate(sum.Left, allowed, within), sum.Operator, Evaluate(sum.Right, allowed, within)), int.MinValue, int.MaxValue),
         _ => throw new ArgumentException("Unknown kind of count.", nameof(count)),
     };
 
@@ -60,7 +61,7 @@ internal sealed class SetEvaluator(NodeTable nodes)
         _ => right == 0 ? 0 : left / right,
     };
 
-    private static bool Holds(NodeSet.Comparison comparison, string? value)
+    public static bool Holds(NodeSet.Comparison comparison, string? value)
     {
         if (value is null)
             return comparison.Operator is "!=" or "!~";

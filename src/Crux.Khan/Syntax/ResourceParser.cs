@@ -71,7 +71,7 @@ internal sealed class ResourceParser(TokenReader tokens)
     public (string, NetAddress) Use(ProgramSettings program)
     {
         const string Example = "uses web1 as 127.0.0.1:8080";
-        var (api, instance) = _values.ServiceName(Example);
+        var service = UsedService(Example);
         tokens.Expect("as", Example);
         var token = tokens.Next;
         var text = token.Kind == TokenKind.String ? _values.PlainString("an address", Example) : tokens.Expect(TokenKind.Number, "an address and a port", Example).Text;
@@ -80,7 +80,19 @@ internal sealed class ResourceParser(TokenReader tokens)
         DemandNew(token, "uses", program.Uses, it => it.Address == address);
         return program.FixedPorts.Contains(address.Port)
             ? throw new SyntaxException(token, $"The block already uses port {address.Port}.", "Give each port its own number.")
-            : (instance?.ToString() ?? api, address);
+            : (service, address);
+    }
+
+    // It stays a selector, which the node resolves for each connection.
+    private string UsedService(string example)
+    {
+        if (tokens.Next is { Kind: TokenKind.String } token)
+        {
+            return Selector.TryParse(_values.PlainString("a selector", example), out var selector, out _) && selector.Group.Length > 0 ? selector.ToString()
+                : throw new SyntaxException(token, $"{token.Quoted} names no service of another horde.", "Write \"crux://HORDE/API\", or a name without quotes.");
+        }
+        var (api, instance) = _values.ServiceName(example);
+        return HordeNames.LocalOf(instance?.ToString() ?? api);
     }
 
     private static void DemandNew<T>(Token at, string setting, IReadOnlyList<T> earlier, Func<T, bool> conflicts)

@@ -8,6 +8,9 @@ internal sealed class TokenReader(List<Token> all)
 
     public IReadOnlyList<KhanError> Errors => _errors;
 
+    /// <summary>The horde of the list; empty for the flock's own group.</summary>
+    public string Horde { get; init; } = "";
+
     public int Position { get; private set; }
 
     public Token Next => _tokens[Position];

@@ -26,7 +26,11 @@ internal sealed class ValueParser(TokenReader tokens)
         var name = tokens.Take();
         if (InstanceName.TryParse(name.Text, out var instance, out _) ? !IsUsable(instance.Api) : !IsUsable(name.Text) || !InstanceName.TryParse($"{name.Text}_0", out _, out _))
             throw new SyntaxException(name, $"{name.Quoted} can't be the name of a service.", $"Use {NameRules.InWords}, and not the prefix 'crux.'.");
-        return (instance?.Api ?? name.Text, instance);
+        if (HordeNames.HordeOf(name.Text).Length > 0)
+            throw new SyntaxException(name, $"{name.Quoted} reads as the full name of a service in a horde.", "Use single dashes. To reach another horde, write: uses \"crux://HORDE/API\" as ADDRESS");
+        if (!InstanceName.TryParse(HordeNames.Qualify(tokens.Horde, instance?.ToString() ?? $"{name.Text}_0"), out var full, out _))
+            throw new SyntaxException(name, $"With its horde and its version, {name.Quoted} is longer than {NameRules.MaxLength} characters.", "Choose a shorter name.");
+        return (full.Api, instance is null ? null : full);
 
         static bool IsUsable(string api) => NameRules.Holds(api) && !api.StartsWith("crux.", StringComparison.Ordinal);
     }

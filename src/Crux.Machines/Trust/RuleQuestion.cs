@@ -20,13 +20,13 @@ public sealed record RuleQuestion(TrustVerdict Verdict, TrustRule? Deciding, Tru
     /// <param name="from">Who calls; no <c>*</c>.</param>
     /// <param name="to">Who is called; no <c>*</c>.</param>
     /// <param name="path">As gRPC sends it.</param>
-    public static RuleQuestion Ask(RuleSet set, TrustParty from, TrustParty to, string path)
+    /// <param name="peers">For a service of a horde, that horde's peers.</param>
+    public static RuleQuestion Ask(RuleSet set, TrustParty from, TrustParty to, string path, IEnumerable<PeerAccess>? peers = null)
     {
         ArgumentNullException.ThrowIfNull(set);
-        var api = TrustParty.ApiOf(to.Name);
-        var mode = set.ModeOf(to.Group, to.Name, api);
+        var (mode, rules) = HordeRules.About(set, to, peers);
         TrustRule? allowing = null, denying = null;
-        foreach (var rule in set.About(to.Group, to.Name, api))
+        foreach (var rule in rules)
         {
             if (!rule.From.Covers(from.Group, from.Name, TrustParty.ApiOf(from.Name)) || !rule.Speaks(path))
                 continue;

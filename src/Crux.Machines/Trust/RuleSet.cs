@@ -98,16 +98,8 @@ public sealed class RuleSet
         ArgumentNullException.ThrowIfNull(name);
         if (name.StartsWith(ReservedPrefix, StringComparison.Ordinal))
             return TrustMode.Strict;
-        foreach (var one in (ReadOnlySpan<string?>)[name, api, TrustParty.Any])
-        {
-            if (one is null)
-                continue;
-            foreach (var place in (ReadOnlySpan<string>)[group, TrustParty.Any])
-            {
-                if (Find(new(place, one)) is { } mode)
-                    return mode;
-            }
-        }
+        if (FindMode(group, name, api) is { } mode)
+            return mode;
         foreach (var target in TargetsOf(group, name, api))
         {
             for (var i = target.IsNamed ? FirstAbout(target) : Rules.Length; i < Rules.Length && Rules[i].To == target; i++)
@@ -132,6 +124,17 @@ public sealed class RuleSet
             for (var i = FirstAbout(target); i < Rules.Length && Rules[i].To == target; i++)
                 yield return Rules[i];
         }
+    }
+
+    /// <summary>The mode that an operator set for a service; null if none did.</summary>
+    internal TrustMode? FindMode(string group, string name, string? api)
+    {
+        foreach (var one in (ReadOnlySpan<string?>)[name, api, TrustParty.Any])
+        {
+            if (one is not null && (Find(new(group, one)) ?? Find(new(TrustParty.Any, one))) is { } mode)
+                return mode;
+        }
+        return null;
     }
 
     // Whom a rule may name that speaks of this service, in the order in which rules are sorted.

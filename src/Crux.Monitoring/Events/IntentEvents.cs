@@ -17,7 +17,8 @@ internal sealed class IntentEvents(EventDriver events) : Interceptor
         var (what, service) = (request, Path.GetFileName(method)) switch
         {
             _ when reply is not IntentReply { Changed: true } => ("", ""),
-            (ApplyRequest apply, "Apply") when SignedDocument.TryRead(apply.Document.Memory, out var document) => ($"applied the list {ListBody.Parser.ParseFrom(document.Body.Span).Name}", ""),
+            (ApplyRequest apply, "Apply") when SignedDocument.TryRead(apply.Document.Memory, out var document) && ListBody.Parser.ParseFrom(document.Body.Span) is var body =>
+                ($"applied the list {HordeNames.Qualify(body.Horde, body.Name)}", ""),
             (NameRequest list, "Delete") => ($"deleted the list {list.Name}", ""),
             (NameRequest named, "Restart") => ($"restarted {named.Name}", named.Name),
             (NameRequest job, "RunJob") => ($"started the job {job.Name}", job.Name),

@@ -1,5 +1,6 @@
 using Crux.Protos;
 using Crux.Services;
+using Crux.Services.Hordes;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 
@@ -15,11 +16,12 @@ internal sealed class LogLevelsService(ServiceLevels levels, ILocalNames names) 
     {
         if (request.CalculateSize() > MaxRequestBytes || !request.Names.All(name => NameRules.Holds(name)))
             throw new RpcException(new(StatusCode.InvalidArgument, $"Give at most {MaxRequestBytes} bytes of names, each of {NameRules.InWords}."));
-        if (request.Names.Select(name => names.FindProblem(context, name)).FirstOrDefault(problem => problem is not null) is { } foreign)
+        var fullNames = request.Names.Select(name => CallerHorde.Qualify(context, name)).ToList();
+        if (fullNames.Select(name => names.FindProblem(context, name)).FirstOrDefault(problem => problem is not null) is { } foreign)
             throw new RpcException(new(StatusCode.PermissionDenied, foreign));
         try
         {
-            await foreach (var list in levels.FollowAsync(request.Names, context.CancellationToken))
+            await foreach (var list in levels.FollowAsync(fullNames, context.CancellationToken))
             {
                 var overrides = list.Select(it => new LogLevelOverride { Category = it.Category, Level = it.Level.ToString(), ExpiresIn = Duration.FromTimeSpan(it.ExpiresIn) });
                 await responseStream.WriteAsync(new() { Overrides = { overrides } }, context.CancellationToken);

@@ -29,7 +29,7 @@ internal sealed class NodeAnswers(NodeContext node, UsageSampler usage, EventDri
             _ => new() { Warnings = { $"The fulcrum on {node.Facts.Name} is too old for this question." } },
         };
         reply.Answered = 1;
-        return reply;
+        return MonitorScopes.Filter(reply, question.Horde);
     }
 
     private IEnumerable<CallCount> CallsOf(string service) =>

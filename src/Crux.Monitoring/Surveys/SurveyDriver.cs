@@ -99,7 +99,7 @@ internal sealed class SurveyDriver(NodeContext node, NodeAnswers answers)
         try
         {
             var rollouts = await new PlacementView(node).ListRolloutsAsync(limit.Token);
-            return new() { Events = { rollouts.SelectMany(it => EventTexts.OfRollout(it.Service, it.Rollout).Reverse()).Where(it => EventTexts.Matches(request.Question, it)) } };
+            return MonitorScopes.Filter(new() { Events = { rollouts.SelectMany(it => EventTexts.OfRollout(it.Service, it.Rollout).Reverse()).Where(it => EventTexts.Matches(request.Question, it)) } }, request.Question.Horde);
         }
         catch (GroupInfoException problem) when (problem.Fault == InfoFault.NotCreated)
         {

@@ -90,6 +90,7 @@ internal sealed class NodeParts : IAsyncDisposable
             FlockDirectory = FlockStore.DirectoryOf(options.StateDirectory, new BlocId(options.Bloc), options.Flock),
             View = flock,
             Peers = _channels,
+            Certificate = identity.Certificate,
             Orders = _desk,
             Operators = _operators,
             Heartbeater = Heartbeater,
@@ -106,7 +107,7 @@ internal sealed class NodeParts : IAsyncDisposable
             doors.Local,
             places.Local,
             operators,
-            new OperatorGate(_operators, options.SocketRole, options.SocketGroupRole, loggers, Systems.OperatorServices, Systems.ProcessServices),
+            new OperatorGate(_operators, options.SocketRole, options.SocketGroupRole, loggers, Systems.OperatorServices, Systems.ProcessServices) { Flock = options.Flock, Instances = Systems.Context.InstanceUsers },
             clock.Time,
             loggers,
             services => Systems.AddServices(services)

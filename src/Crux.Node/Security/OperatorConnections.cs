@@ -23,9 +23,12 @@ internal sealed class OperatorConnections : IConnectionListenerFactory, IConnect
     /// <summary>Connections of one operator at once: nobody may keep the others out.</summary>
     public const int MaxOfOne = 16;
 
+    /// <summary>The same two limits for the guests of hordes, who can't take an operator's place.</summary>
+    private const int MaxOfGuests = 512, MaxOfOneGuest = 64;
+
     private readonly Lock _gate = new();
     private readonly HashSet<HandedConnection> _open = [];
-    private readonly Channel<HandedConnection> _arriving = Channel.CreateBounded<HandedConnection>(MaxConnections);
+    private readonly Channel<HandedConnection> _arriving = Channel.CreateBounded<HandedConnection>(MaxConnections + MaxOfGuests);
     private readonly OperatorBoard _board;
     private readonly OperatorReporter _reporter;
 
@@ -45,18 +48,22 @@ internal sealed class OperatorConnections : IConnectionListenerFactory, IConnect
     {
         KeepAlive(connection);
         var handed = new HandedConnection(connection, new OperatorSession(key));
+        var isGuest = IsGuest(key);
+        var (most, mostOfOne) = isGuest ? (MaxOfGuests, MaxOfOneGuest) : (MaxConnections, MaxOfOne);
         bool isServed;
         lock (_gate)
-            isServed = _open.Count < MaxConnections && _open.Count(other => other.Session.Key == key) < MaxOfOne && _open.Add(handed);
+            isServed = _open.Count(other => IsGuest(other.Session.Key) == isGuest) < most && _open.Count(other => other.Session.Key == key) < mostOfOne && _open.Add(handed);
         try
         {
             // Asked again, after it is known: whoever was taken back since the handshake is found by one of the two.
-            if (!isServed || _board.RoleOf(key) == OperatorRole.None || !_arriving.Writer.TryWrite(handed))
+            if (!isServed || !_board.MayConnect(key) || !_arriving.Writer.TryWrite(handed))
             {
                 connection.Abort(new ConnectionAbortedException("This node serves no more operators now."));
                 return;
             }
-            _reporter.Connected(_board.NameOf(key), connection.RemoteEndPoint);
+            // The nodes of peers connect every few seconds.
+            if (!isGuest || _board.Hordes?.NameOf(key) is not null)
+                _reporter.Connected(_board.NameOf(key), connection.RemoteEndPoint);
             await handed.Ended;
         }
         finally
@@ -101,6 +108,8 @@ internal sealed class OperatorConnections : IConnectionListenerFactory, IConnect
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
     }
 
+    private bool IsGuest(Id128 key) => _board.RoleOf(key) == OperatorRole.None;
+
     private void Forget(HandedConnection connection)
     {
         lock (_gate)
@@ -111,7 +120,7 @@ internal sealed class OperatorConnections : IConnectionListenerFactory, IConnect
     {
         List<HandedConnection> former;
         lock (_gate)
-            former = [.. _open.Where(connection => _board.RoleOf(connection.Session.Key) == OperatorRole.None)];
+            former = [.. _open.Where(connection => !_board.MayConnect(connection.Session.Key))];
         foreach (var connection in former)
         {
             connection.Abort(new ConnectionAbortedException("The key is no operator's any more."));

@@ -1,5 +1,6 @@
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
+using Crux.Services.Hordes;
 using Crux.Services.Operator;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -26,6 +27,11 @@ internal sealed class OperatorGate(
     private readonly Dictionary<string, OperatorRole> _systemRoles = VerbRoles.Of(systemServices ?? []);
     private readonly HashSet<string> _processMethods = [.. VerbRoles.Of(processServices ?? []).Keys];
 
+    /// <summary>The name of the flock's own group.</summary>
+    public string Flock { get; init; } = "";
+
+    public InstanceUsers Instances { get; init; } = new();
+
     /// <summary>Passes a call on, or answers it with why not.</summary>
     public Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
@@ -43,6 +49,14 @@ internal sealed class OperatorGate(
             BareAnswer.Refuse(context, StatusCode.Unimplemented, "This node has no such method.");
             return Task.CompletedTask;
         }
+        var isGuest = session is not null && !(board.RoleOf(session.Key) >= needed) && board.Hordes?.IsGuest(session.Key) == true;
+        if (!TryNoteHorde(context, session, isGuest))
+        {
+            BareAnswer.Refuse(context, StatusCode.InvalidArgument, $"The name of a horde needs {HordeNames.InWords}. Check {HordeNames.Variable}.");
+            return Task.CompletedTask;
+        }
+        if (isGuest)
+            return PassGuestAsync(context, session!, path, next);
         // A service's own calls over the socket: file permissions and the map of users guard those.
         if (session is null && needed is null)
         {
@@ -59,6 +73,25 @@ internal sealed class OperatorGate(
         BareAnswer.Refuse(context, StatusCode.PermissionDenied, needed is null
             ? "That is for processes of this machine, over its Unix socket."
             : $"{who} has the role '{Word(role)}', and this takes '{Word(needed.Value)}'. {(session is not null ? "Ask whoever holds the root key; see 'crux operator list'." : "Run it as root, or set Crux:SocketGroupRole for whom the socket's group lets in.")}");
+        return Task.CompletedTask;
+    }
+
+    private bool TryNoteHorde(HttpContext context, OperatorSession? session, bool isGuest)
+    {
+        var horde = board.Hordes is not null && context.Request.Headers[HordeNames.Header].ToString() is var named && named != Flock ? named : "";
+        if (context.Features.Get<PeerProcess>() is { User: var user } && InstanceUsers.IsInstance(user))
+            context.Features.Set(new CallerHorde(horde, () => Instances.HordeOf(user)));
+        else if (horde.Length > 0 || isGuest)
+            context.Features.Set(new CallerHorde(horde) { Key = session?.Key, IsGuest = isGuest });
+        return horde.Length == 0 || HordeNames.Holds(horde);
+    }
+
+    private Task PassGuestAsync(HttpContext context, OperatorSession session, string path, RequestDelegate next)
+    {
+        if (board.Hordes!.Guards(path))
+            return next(context);
+        _reporter.Refused(board.NameOf(session.Key), path);
+        BareAnswer.Refuse(context, StatusCode.PermissionDenied, "This concerns the whole flock, so a role in a horde is not enough. Ask an operator of the flock.");
         return Task.CompletedTask;
     }
 

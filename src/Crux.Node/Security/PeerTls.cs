@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Crux.Machines.Flock.Authority;
+using Crux.Services.Hordes;
 using Crux.Services.Operator;
 
 namespace Crux.Node.Security;
@@ -14,7 +15,7 @@ internal sealed class PeerTls(NodeIdentity identity, IGroupView view, OperatorBo
     // One for all connections: building it costs more than a handshake. Not before the first one comes: the flock is looked for meanwhile.
     private readonly Lazy<SslServerAuthenticationOptions> _server = new(() =>
     {
-        var options = PinnedCertificate.ServerOptions(identity.Certificate, shown => IsMember(view, shown) || OperatorOf(shown, operators) is not null);
+        var options = PinnedCertificate.ServerOptions(identity.Certificate, shown => IsMember(view, shown) || OperatorOf(shown, operators, view) is not null);
         options.ApplicationProtocols!.Add(SslApplicationProtocol.Http11);
         return options;
     });
@@ -40,13 +41,22 @@ internal sealed class PeerTls(NodeIdentity identity, IGroupView view, OperatorBo
     }
 
     /// <summary>What stands for an operator's key, where the certificate is one's; else null.</summary>
-    public Id128? OperatorOf(X509Certificate2 shown) => OperatorOf(shown, operators);
+    public Id128? OperatorOf(X509Certificate2 shown) => OperatorOf(shown, operators, view);
 
-    private static Id128? OperatorOf(X509Certificate2 shown, OperatorBoard operators)
+    /// <summary>The options for one connection. A node reads its hordes only once somebody needs them.</summary>
+    public async ValueTask<SslServerAuthenticationOptions> GreetAsync(string serverName, CancellationToken cancellationToken)
+    {
+        if (serverName == IHordeAccess.ServerName && operators.Hordes is { } hordes)
+            await hordes.LoadAsync(cancellationToken);
+        return Server;
+    }
+
+    // A member is never a guest, or a horde could cut it off by naming its key.
+    private static Id128? OperatorOf(X509Certificate2 shown, OperatorBoard operators, IGroupView view)
     {
         try
         {
-            return OperatorBoard.KeyOf(shown) is var key && operators.RoleOf(key) != OperatorRole.None ? key : null;
+            return OperatorBoard.KeyOf(shown) is var key && (operators.RoleOf(key) != OperatorRole.None || (operators.MayConnect(key) && !IsMember(view, shown))) ? key : null;
         }
         catch (Exception problem) when (problem is System.Security.Cryptography.CryptographicException or PlatformNotSupportedException)
         {

@@ -39,6 +39,8 @@ public sealed class InstanceUsers
     /// <summary>Takes the name of <paramref name="user"/> away.</summary>
     public void Revoke(uint user) => _names.TryRemove(user, out _);
 
+    internal string? HordeOf(uint user) => _names.TryGetValue(user, out var own) || _names.TryGetValue(OwnerOf(user), out own) ? HordeNames.HordeOf(own) : null;
+
     internal string? FindProblem(uint user, string name)
     {
         if (!_names.TryGetValue(user, out var own) && !_names.TryGetValue(OwnerOf(user), out own))

@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using Crux.Services;
 using Crux.Services.Health;
 using Crux.Services.Operator;
@@ -25,6 +26,9 @@ public sealed class NodeContext
 
     /// <summary>Channels to other nodes, over mutual TLS.</summary>
     public required IPeers Peers { get; init; }
+
+    /// <summary>What this node shows in TLS, for connections to other flocks.</summary>
+    public required X509Certificate2 Certificate { get; init; }
 
     /// <summary>Sealing and this node's attributes.</summary>
     public required IOrderDesk Orders { get; init; }

@@ -3,6 +3,7 @@ using Crux.Machines.Registry;
 using Crux.Node.Systems;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
+using Crux.Services.Hordes;
 
 namespace Crux.Picket.Discovery;
 
@@ -25,7 +26,7 @@ internal sealed class TemplateDriver(NodeContext node, StatusBoard board, Launch
         {
             try
             {
-                var answer = await node.Reeve.FindAsync(Selector.Parse(service), cancellationToken);
+                var answer = await QueryOf(spec, service).FindAsync(node.Reeve, cancellationToken);
                 if ((isFirst || answer is { IsComplete: true, Steward: StewardPhase.Ready }) && Offers.Listed(answer.Ranked) is { Count: > 0 } offers)
                     found[service] = string.Join(',', offers.Take(MaxAddresses).Select(offer => offer.Entry.Address).Distinct().Order());
             }
@@ -52,13 +53,15 @@ internal sealed class TemplateDriver(NodeContext node, StatusBoard board, Launch
             await using var timer = node.Clock.Time.CreateTimer(_ => changes.Writer.TryWrite(true), null, TimeSpan.Zero, LookPeriod);
             while (await changes.Reader.ReadAsync(stopping) && board.Current.Where(IsFollower).ToList() is { Count: > 0 } followers)
             {
-                watches.Follow([.. followers.SelectMany(it => it.View.Spec.Listed.Concat(it.View.Spec.Uses.Select(use => use.Service)))]);
+                watches.Follow([.. followers.SelectMany(it => it.View.Spec.Listed.Concat(it.View.Spec.Uses.Select(use => use.Service)).SelectMany(service => QueryOf(it.View.Spec, service).Candidates)).Select(it => it.ToString())]);
                 _times.KeepOnly(followers.Select(it => it.Status.Id));
                 foreach (var instance in followers.Where(it => it.View.Spec.Listed.Count > 0 && TakesSignals(it)))
                     await RefreshAsync(instance.View.Spec, stopping);
             }
         }
     }
+
+    private HordeQuery QueryOf(InstanceSpec spec, string service) => new(node.Facts.Group, HordeNames.HordeOf(spec.Instance), Selector.Parse(service));
 
     private static bool IsFollower(TrackedInstance instance) => instance.Status.Phase != InstancePhase.Stopped && instance.View.Spec.Listed.Count + instance.View.Spec.Uses.Count > 0;
 

@@ -1,12 +1,13 @@
 using System.Runtime.CompilerServices;
 using Crux.Machines.Registry;
+using Crux.Services.Hordes;
 using Crux.Services.Reeve;
 
 namespace Crux.Picket.Dns;
 
 /// <summary>Looks names up in reeve's cache.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class DnsNames(ReeveDriver reeve)
+internal sealed class DnsNames(ReeveDriver reeve, string flock)
 {
     /// <summary>Any local user can ask, so DNS gets only a part of the selectors that reeve follows. A further name fails until an earlier one has been unused for a minute.</summary>
     private const int MaxNames = 1_024, KeepMs = 60_000;
@@ -23,6 +24,8 @@ internal sealed class DnsNames(ReeveDriver reeve)
     {
         if (query.Service is not { } service)
             return DnsTargets.Of(query);
+        if (service.Group.Length > 0)
+            service = new HordeQuery(flock, "", service).Candidates[0];
         try
         {
             return Interlocked.Increment(ref _waiting) <= MaxWaiting && Admit(service) ? _targets.GetValue(await reeve.FindAsync(service, cancellationToken), DnsTargets.Of) : DnsTargets.Failure;

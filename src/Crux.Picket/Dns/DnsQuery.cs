@@ -7,7 +7,7 @@ namespace Crux.Picket.Dns;
 /// <param name="Code">The answer's code, as far as the query alone decides it.</param>
 /// <param name="QuestionEnd">The offset after the question; that after the header if it has none that can be read.</param>
 /// <param name="EdnsBytes">The largest UDP answer that the client takes; 0 without EDNS.</param>
-/// <param name="Service">Set for <c>API.crux</c> and <c>_API._tcp.crux</c>.</param>
+/// <param name="Service">Set for <c>API.crux</c>, <c>API.HORDE.crux</c> and <c>_API._tcp.crux</c>.</param>
 /// <param name="Host">Set for <c>HEX._host.crux</c>, the target of an SRV record.</param>
 internal readonly record struct DnsQuery(DnsCode Code, int QuestionEnd = DnsQuery.HeaderBytes, ushort Type = 0, int EdnsBytes = 0, Selector? Service = null, NetAddress? Host = null)
 {
@@ -57,6 +57,8 @@ internal readonly record struct DnsQuery(DnsCode Code, int QuestionEnd = DnsQuer
         if (name.EndsWith("._host") && name[1..^"._host".Length].ToString() is { Length: 8 or 32 } hex && hex.All(char.IsAsciiHexDigit))
             return this with { Host = NetAddress.From(new System.Net.IPAddress(Convert.FromHexString(hex)), 0) };
         var service = (name.StartsWith("._") && name[2..].EndsWith("._tcp") ? name[2..^"._tcp".Length] : name[1..]).ToString();
-        return NameRules.Holds(service) && Selector.TryParse(service, out var selector, out _) ? this with { Service = selector } : this with { Code = DnsCode.NoSuchName };
+        return NameRules.Holds(service) && (Selector.TryParse(service, out var selector, out _) || (service.Split('.') is [var api, var horde] && HordeNames.Holds(horde) && Selector.TryCreate(horde, api, null, out selector, out _)))
+            ? this with { Service = selector }
+            : this with { Code = DnsCode.NoSuchName };
     }
 }

@@ -76,12 +76,12 @@ internal sealed class CommandLine(StoredSpec stored, InstanceFolder folder, stri
     {
         var variables = new Dictionary<string, string>
         {
-            ["CRUX_INSTANCE"] = _spec.Instance,
+            ["CRUX_INSTANCE"] = HordeNames.LocalOf(_spec.Instance),
             ["CRUX_INSTANCE_INDEX"] = $"{_spec.Index}",
             ["CRUX_NODE_NAME"] = stored.Start.NodeName,
             ["CRUX_NODE_ADDRESS"] = stored.Start.NodeAddress,
             ["CRUX__SOCKET"] = socket,
-            ["CRUX__CLIENTNAME"] = _spec.Instance,
+            ["CRUX__CLIENTNAME"] = HordeNames.LocalOf(_spec.Instance),
         };
         // A container has those of its image instead.
         if (!_spec.Image)
@@ -95,6 +95,8 @@ internal sealed class CommandLine(StoredSpec stored, InstanceFolder folder, stri
         foreach (var variable in _spec.Environment)
             variables[variable.Name] = Expand(variable.Value);
         variables["CRUX__INSTANCEID"] = RegistryId.Of(stored.User, run);
+        if (HordeNames.HordeOf(_spec.Instance) is { Length: > 0 } horde)
+            variables[HordeNames.Variable] = horde;
         return variables;
     }
 }

@@ -24,8 +24,8 @@ internal sealed class CallerIdentity(NodeContext node) : IDisposable
     public async Task<IdentityStatement> AuthenticateAsync(SslStream tls, string caller, Machines.Registry.ServiceEntry entry, CancellationToken cancellationToken)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new EnrollRequest { Service = caller, PublicKey = ByteString.CopyFrom(key.ExportSubjectPublicKeyInfo()), Destination = ByteString.CopyFrom(entry.KeyHash.ToArray()) };
-        var reply = await new Reeve.ReeveClient(_channel).EnrollAsync(request, cancellationToken: cancellationToken);
+        var request = new EnrollRequest { Service = HordeNames.LocalOf(caller), PublicKey = ByteString.CopyFrom(key.ExportSubjectPublicKeyInfo()), Destination = ByteString.CopyFrom(entry.KeyHash.ToArray()) };
+        var reply = await new Reeve.ReeveClient(_channel).EnrollAsync(request, [new(HordeNames.Header, HordeNames.HordeOf(caller))], cancellationToken: cancellationToken);
         using var certificate = PinnedCertificate.Create(key, caller, reply.Statement.ToByteArray());
         IdentityStatement? statement = null;
         await tls.AuthenticateAsClientAsync(PinnedCertificate.ClientOptions(certificate, shown => (statement = Verify(shown, entry)) is not null), cancellationToken);
@@ -41,7 +41,7 @@ internal sealed class CallerIdentity(NodeContext node) : IDisposable
             return null;
         var signed = SignedStatement.Parser.ParseFrom(PinnedCertificate.StatementOf(shown) ?? []);
         var statement = IdentityStatement.Parser.ParseFrom(signed.Statement);
-        if (NodeId.FromPublicKey(statement.NodeKey.Span) != entry.Node || !statement.Destination.IsEmpty || !statement.Also.Prepend(statement.Service).Contains(entry.Instance.ToString())
+        if (NodeId.FromPublicKey(statement.NodeKey.Span) != entry.Node || !statement.Destination.IsEmpty || !statement.Also.Prepend(statement.Service).Any(name => entry.Instance.ToString() == HordeNames.Qualify(statement.Group == entry.Group ? "" : statement.Group, name))
             || !statement.PublicKey.Span.SequenceEqual(shown.PublicKey.ExportSubjectPublicKeyInfo()))
         {
             return null;

@@ -35,7 +35,10 @@ internal sealed class ConnectionGate(NodeContext node, StatusBoard board)
         var view = board.Current.FirstOrDefault(it => it.Status.Pid != 0 && Registrar.EntryIdOf(it.View.State) == request.Entry)?.View;
         if (view is not { Spec.Ports: [var port, ..] } || InstanceName.Parse(view.Spec.Instance).ToString() != request.Instance)
             throw new IOException("It has stopped, or has no 'port' line.");
-        var (caller, target, rules) = (new TrustParty(node.Facts.Group, request.Caller), new TrustParty(node.Facts.Group, request.Instance), node.Rules.Current);
+        // The caller's horde may be a peer.
+        if (HordeNames.HordeOf(request.Instance) is { Length: > 0 } horde && horde != HordeNames.HordeOf(request.Caller) && node.Operators.Hordes is { } hordes)
+            await hordes.LoadAsync(cancellationToken);
+        var (caller, target, rules) = (PartyOf(request.Caller), PartyOf(request.Instance), node.Rules.Current);
         var (verdict, problem) = Judge(rules, from, caller, target);
         if (!verdict.IsNews && problem is null)
             node.Calls.Allowed.Add(caller, target, Method, denied: false, passed: true, 1);
@@ -46,6 +49,10 @@ internal sealed class ConnectionGate(NodeContext node, StatusBoard board)
         var socket = await PortProbe.ConnectAsync(node.Facts.Address.ToIPAddress(), view.State.Ports[port.Name], cancellationToken);
         return Guard(new SocketEnd(socket), () => node.View.Current.Find(from) is not null && (ReferenceEquals(rules, node.Rules.Current) || Judge(node.Rules.Current, from, caller, target).Problem is null));
     }
+
+    private TrustParty PartyOf(string fullName) => new(HordeNames.HordeOf(fullName) is { Length: > 0 } horde ? horde : node.Facts.Group, HordeNames.LocalOf(fullName));
+
+    private string NameOf(TrustParty party) => party.Group == node.Facts.Group ? party.Name : party.ToString();
 
     private async Task ReviewAsync<T>(IAsyncEnumerable<T> changes)
     {
@@ -59,11 +66,12 @@ internal sealed class ConnectionGate(NodeContext node, StatusBoard board)
     private (TrustVerdict Verdict, string? Problem) Judge(RulesInForce rules, NodeId from, TrustParty caller, TrustParty target)
     {
         var api = TrustParty.ApiOf(target.Name);
-        var verdict = new RuleTable(rules.Set.ModeOf(target.Group, target.Name, api), rules.Set.About(target.Group, target.Name, api)).For(caller.Group, caller.Name).JudgePage(Method);
+        var (mode, about) = HordeRules.About(rules.Set, target, target.Group == node.Facts.Group ? null : rules.PeersOf(target.Group));
+        var verdict = new RuleTable(mode, about).For(caller.Group, caller.Name).JudgePage(Method);
         var isBanned = rules.Set.Bans.Any(ban => ban.IsForGood
             && (((ban.Node, ban.Service) == (from, caller.Name) && (ban.To.Length == 0 || ban.To == target.Name || ban.To == api)) || (ban.Node, ban.Service, ban.To) == (node.Facts.Id, target.Name, "")));
         return (verdict, rules.IsBlind ? "Its node has not received the trust rules yet."
-            : isBanned ? $"An operator has revoked {caller.Name} or {target.Name} on its node. See 'crux trust rules'."
-            : verdict.IsPermitted ? null : $"The trust rules don't let {caller.Name} connect to {target.Name}. See 'crux trust why {caller.Name} {target.Name} {Method[1..]}'.");
+            : isBanned ? $"An operator has revoked {NameOf(caller)} or {NameOf(target)} on its node. See 'crux trust rules'."
+            : verdict.IsPermitted ? null : $"The trust rules don't let {NameOf(caller)} connect to {NameOf(target)}. See 'crux trust why {NameOf(caller)} {NameOf(target)} {Method[1..]}'.");
     }
 }

@@ -5,6 +5,7 @@ using Crux.Machines.Registry;
 using Crux.Node.Systems;
 using Crux.Picket.Discovery;
 using Crux.Picket.Protocol;
+using Crux.Services.Hordes;
 using Grpc.Core;
 
 namespace Crux.Picket.Proxy;
@@ -27,7 +28,8 @@ internal sealed class Dialer(NodeContext node, TunnelKey key, ConnectionGate gat
     public async Task<(SocketEnd End, ServiceEntry Entry)> OpenAsync(string caller, Selector service, CancellationToken cancellationToken)
     {
         string? first = null;
-        foreach (var entry in Offers.InOrderOfTrying((await node.Reeve.FindAsync(service, cancellationToken)).Ranked, Random.Shared).Take(MaxAttempts))
+        var query = new HordeQuery(node.Facts.Group, HordeNames.HordeOf(caller), service);
+        foreach (var entry in Offers.InOrderOfTrying((await query.FindAsync(node.Reeve, cancellationToken)).Ranked, Random.Shared).Take(MaxAttempts))
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             limit.CancelAfter(AttemptLimit);

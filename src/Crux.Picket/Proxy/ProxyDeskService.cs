@@ -1,3 +1,4 @@
+using Crux.Services.Hordes;
 using Grpc.Core;
 
 namespace Crux.Picket.Proxy;
@@ -14,7 +15,7 @@ internal sealed class ProxyDeskService(Dialer dialer) : ProxyDesk.ProxyDeskBase
             throw new RpcException(new Status(StatusCode.InvalidArgument, invalid));
         try
         {
-            var (end, entry) = await dialer.OpenAsync(Caller, service, context.CancellationToken);
+            var (end, entry) = await dialer.OpenAsync(CallerHorde.Qualify(context, Caller), service, context.CancellationToken);
             using var target = end;
             await responseStream.WriteAsync(new ConnectionPart { Name = $"{entry.Instance} on {entry.NodeName}" }, context.CancellationToken);
             await new CallEnd(requestStream, responseStream).JoinAsync(target, context.CancellationToken);

@@ -76,7 +76,7 @@ internal sealed class UsePorts(PicketSystem picket, Dialer dialer, PicketReporte
     private IEnumerable<Route> RoutesOf(InstanceSpec spec, uint user) =>
         spec.Uses.Select(use => new Route(use.Address, picket.IsIsolated ? user : Libc.EffectiveUser(), InstanceName.Parse(spec.Instance), Selector.Parse(use.Service)));
 
-    private string? FindProblem(Route route) => _routes.Any(other => (other.Address, other.User) == (route.Address, route.User) && other.Service != route.Service && other.Caller.Api != route.Caller.Api)
+    private string? FindProblem(Route route) => _routes.Any(other => (other.Address, other.User) == (route.Address, route.User) && (other.Service, HordeNames.HordeOf(other.Caller.Api)) != (route.Service, HordeNames.HordeOf(route.Caller.Api)) && other.Caller.Api != route.Caller.Api)
         ? $"{route.Address} already leads to another service, and without root this node can't tell its instances apart. Choose another port."
         : Problems.GetValueOrDefault(route.Address);
 

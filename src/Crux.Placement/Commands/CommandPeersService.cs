@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Crux.Node.Systems;
 using Crux.Picket;
+using Crux.Placement.Hordes;
 using Crux.Store;
 using Grpc.Core;
 
@@ -14,12 +15,15 @@ internal sealed class CommandPeersService(NodeContext node) : CommandPeers.Comma
 
     public override async Task Run(IAsyncStreamReader<CommandRequest> requestStream, IServerStreamWriter<CommandReply> responseStream, ServerCallContext context)
     {
-        var (verifier, token, began) = (new CommandVerifier(node.Facts.Id, node.Facts.FlockId, node.Operators.RoleOf), context.CancellationToken, node.Clock.Now());
+        var roleOf = node.Operators.RoleOf;
+        var (verifier, token, began) = (new CommandVerifier(node.Facts.Id, node.Facts.FlockId, key => roleOf(key)), context.CancellationToken, node.Clock.Now());
         try
         {
             await responseStream.WriteAsync(new CommandReply { Challenge = verifier.Challenge }, token);
             if (!await requestStream.MoveNext(token) || node.Clock.Now() > began + ChallengeLimit)
                 throw PlacementFault.Refused("The command did not arrive in time. Try again.");
+            var target = CommandFormat.Read(requestStream.Current.Document.Memory) is { } unverified ? unverified.Exec + unverified.RemoveVolume : "";
+            roleOf = await node.Operators.RolesAboutAsync(target, token);
             var command = verifier.Take(requestStream.Current.Document.Memory);
             var entry = new AuditedCommand
             {
@@ -28,8 +32,10 @@ internal sealed class CommandPeersService(NodeContext node) : CommandPeers.Comma
                 Operator = node.Operators.NameOf(verifier.Signer!.Value),
                 Document = requestStream.Current.Document,
             };
-            await new CommandAuditStore(node.Get<IGroupInfo>()).AddAsync(entry, token);
-            var described = CommandFormat.Describe(command);
+            var (described, ofHordes) = (CommandFormat.Describe(command), new HordeAuditStore(node));
+            await (HordeNames.HordeOf(target) is { Length: > 0 } horde
+                ? ofHordes.AddAsync(ofHordes.ActionOf(horde, verifier.Signer, string.Join(' ', command.Arguments.Select(Khan.KhanText.Quote).Prepend(described))), token)
+                : new CommandAuditStore(node.Get<IGroupInfo>()).AddAsync(entry, token));
             new PlacementReporter(node.Loggers).Commanded(entry.Operator, described);
             if (command.HasRemoveVolume)
             {

@@ -1,3 +1,4 @@
+using Crux.Placement.Hordes;
 using Crux.Placement.Lists;
 
 namespace Crux.Placement.Dean;
@@ -20,6 +21,7 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
     {
         if ((offer.Epoch, offer.Generation).CompareTo((Stored.Epoch, Stored.Generation)) < 0)
             return null;
+        signatures = signatures.With(HordeBook.Of(offer.Hordes));
         var known = Stored.Assignments.ToDictionary(it => it.Spec.Id);
         var offered = offer.Lists.Select(raw => new Document(raw.Memory).List).Select(list => (List: list, Problem: signatures.CheckList(list))).ToList();
         var stored = new StoredShare { Version = Version, Epoch = offer.Epoch, Generation = offer.Generation, Duties = offer.Duties };
@@ -84,6 +86,8 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
             return (null, $"The list '{assignment.List}' is refused: {problem}. An operator must apply it again.");
         if (service is not null && signatures.CheckService(service) is { } unsigned)
             return (null, $"All {unsigned}.");
+        if (service is { Horde.Length: > 0 } && !signatures.Hordes.Book.Map.Contains(service.Horde, signatures.Self))
+            return (null, $"This node is not in the horde '{service.Horde}'.");
         return (service, "No signed list describes this instance.");
     }
 }

@@ -2,6 +2,7 @@ using Crux.Node.Systems;
 using Crux.Placement.Dean;
 using Crux.Protos.Apps;
 using Crux.Services;
+using Crux.Services.Hordes;
 using Grpc.Core;
 
 namespace Crux.Placement.Envoy;
@@ -13,7 +14,7 @@ internal sealed class EnvoysService(NodeContext node, ILocalNames names) : Envoy
     {
         if (!await requestStream.MoveNext(context.CancellationToken))
             return;
-        var name = requestStream.Current.Name;
+        var name = CallerHorde.Qualify(context, requestStream.Current.Name);
         if ((ProcessCaller.IsInstanceOrOwner(context) && NameRules.Holds(name) ? names.FindProblem(context, name) : "An envoy must be run by a list.") is { } problem)
             throw new RpcException(new Status(StatusCode.PermissionDenied, problem));
         var leader = ProctorLink.LeaderOf(node.View.Current) ?? throw PlacementFault.Refused("The flock has no elected leader.");

@@ -22,23 +22,26 @@ internal sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Lis
 
     public static AppliedList Of(ListBody body, Document? document = null)
     {
-        if (body.Version != ListFormat.Version)
+        var name = HordeNames.Qualify(body.Horde, body.Name);
+        if (body.Version != ListFormat.VersionFor(body.Horde))
             return Unreadable($"it has format {body.Version}, which this fulcrum doesn't know");
         if (!NameRules.Holds(body.Name))
             return Unreadable($"its name must be {NameRules.InWords}");
-        var khan = KhanList.Read(body.Source);
+        if (HordeNames.HordeOf(name) != body.Horde)
+            return Unreadable("its name can't have two dashes in a row, which mark a horde");
+        var khan = KhanList.Read(body.Source, body.Horde);
         if (khan.Errors is [var error, ..])
             return Unreadable($"this fulcrum finds an error on its line {error.Line}: {error.Message.TrimEnd('.')}");
-        var artifacts = body.Artifacts.ToLookup(artifact => InstanceStates.ApiOf(artifact.Instance));
+        var artifacts = body.Artifacts.Select(artifact => ListFormat.Qualify(body.Horde, artifact)).ToLookup(artifact => InstanceStates.ApiOf(artifact.Instance));
         var services = new List<ListedService>();
         foreach (var statement in khan.Services)
         {
-            if (!ListedService.TryCreate(body.Name, document, statement, artifacts[statement.Name].FirstOrDefault(), body.Templates, out var service, out var problem))
+            if (!ListedService.TryCreate(name, document, statement, artifacts[statement.Name].FirstOrDefault(), body.Templates, out var service, out var problem))
                 return Unreadable(problem);
             services.Add(service);
         }
-        return new(body.Name, body, services, null) { Document = document };
+        return new(name, body, services, null) { Document = document };
 
-        AppliedList Unreadable(string problem) => new(body.Name, body, [], problem) { Document = document };
+        AppliedList Unreadable(string problem) => new(name, body, [], problem) { Document = document };
     }
 }

@@ -23,7 +23,11 @@ internal sealed class Document(ReadOnlyMemory<byte> raw)
 
     public MusterRecord? Published => field ??= MusterRules.TryRead(raw, out _, out var record) ? record : null;
 
-    public UpdateBody? Update => field ??= Parse(UpdateBody.Parser) is { Version: ListFormat.Version, Artifact: not null } body
+    /// <summary>With full names.</summary>
+    public UpdateBody? Update => field ??=
+        Parse(UpdateBody.Parser) is { Artifact: not null } signed && signed.Version == ListFormat.VersionFor(signed.Horde)
+        && new UpdateBody(signed) { Artifact = ListFormat.Qualify(signed.Horde, signed.Artifact), Newest = HordeNames.Qualify(signed.Horde, signed.Newest) } is var body
+
         && InstanceName.TryParse(body.Artifact.Instance, out _, out _) && InstanceName.TryParse(body.Newest, out _, out _) ? body : null;
 
     public static Document? Of(ByteString raw) => raw.IsEmpty ? null : new(raw.Memory);

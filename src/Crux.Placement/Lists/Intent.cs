@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using Crux.Khan.Model;
+using Crux.Placement.Hordes;
 using Crux.Placement.Rollouts;
 using Crux.Store;
 using Crux.Store.Manifests;
@@ -58,6 +59,11 @@ internal sealed record Intent
 
     public ulong Epoch { get; init; }
 
+    public HordeBook Hordes { get; init; } = HordeBook.Empty;
+
+    /// <summary>The revision of <see cref="IntentKeys.ListsLock"/>.</summary>
+    public long ListsLock { get; init; }
+
     /// <summary>As the lists alone describe them; <see cref="Catalog"/> has what runs. Applying refuses a second service of one name; should the store hold one all the same, the first counts.</summary>
     public IEnumerable<ListedService> Services => Lists.Values.SelectMany(list => list.Services).DistinctBy(service => service.Name);
 
@@ -79,7 +85,7 @@ internal sealed record Intent
         var names = list.Services.Select(service => service.Name).ToHashSet();
         if (Services.FirstOrDefault(service => service.List != list.Name && names.Contains(service.Name)) is { } taken)
             return $"The list '{taken.List}' already runs '{taken.Name}'. Change it there, or remove it from there first; 'crux lists {taken.List}' shows that list.";
-        var all = With(list).Services.ToDictionary(service => service.Name);
+        var all = With(list).Services.Where(service => service.Horde == list.Body.Horde).ToDictionary(service => service.Name);
         var statements = all.Values.Select(service => service.Statement).ToList();
         if (ServiceOrder.FindCycle(statements, service => all[service.Name].ReplacedAfter) is { } loop)
             return $"These services list each other's addresses in files, so each restart would cause the next: {string.Join(" -> ", loop)}. Give one 'on change signal HUP' or 'on change ignore'.";
@@ -89,25 +95,27 @@ internal sealed record Intent
     }
 
     /// <summary>One warning for each service that a statement names and no list runs.</summary>
-    public IEnumerable<string> FindDanglingNames()
+    public IEnumerable<string> FindDanglingNames(string horde = "")
     {
         var known = Services.Select(service => service.Name).ToHashSet();
         return
             from service in Services
+            where service.Horde == horde
             from other in service.Statement.PlacedAfter().Union(service.Statement.After.Select(it => it.Service)).Union(service.Called).Append(service.Statement.Program.Envoy).OfType<string>()
-            where !known.Contains(other)
+            where !known.Contains(other) && !known.Contains(HordeNames.Qualify(horde, other))
             select $"'{service.Name}' of the list '{service.List}' depends on '{other}', which no list runs.";
     }
 
     /// <summary>One warning for each port of <c>uses</c> that another service has as a fixed port.</summary>
-    public IEnumerable<string> FindPortClashes()
+    public IEnumerable<string> FindPortClashes(string horde = "")
     {
         var owners = Services.SelectMany(service => service.Statement.Program.FixedPorts.Select(port => (port, service.Name))).ToLookup(it => it.port, it => it.Name);
         return
             from service in Services
+            where service.Horde == horde
             from use in service.Statement.Program.Uses
             from owner in owners[use.Address.Port].Take(1)
-            select $"'{service.Name}' uses {use.Address}, and '{owner}' has that port too. On a common node one of them may fail; give 'uses' another port.";
+            select $"'{service.Name}' uses {use.Address}, and {(InstanceStates.IsIn(horde, owner) ? $"'{owner}'" : "a service outside the horde")} has that port too. On a common node one of them may fail; give 'uses' another port.";
     }
 
     private Intent With(string key, byte[]? value, long revision)
@@ -128,6 +136,8 @@ internal sealed record Intent
             IntentKeys.Rollouts => this with { Rollouts = value is null ? Rollouts.Remove(name) : Rollouts.SetItem(name, StoredRollout.Read(value, revision)) },
             ManifestKeys.Current => this with { Manifests = Set(Manifests, name, value) },
             _ when key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal) => this with { Published = Set(Published, key, value) },
+            _ when key.StartsWith(HordeKeys.Prefix, StringComparison.Ordinal) => this with { Hordes = Hordes.With(key, value, revision) },
+            _ when key == IntentKeys.ListsLock => this with { ListsLock = value is null ? 0 : revision },
             _ when key == IntentKeys.RolloutsLock => this with { RolloutsLock = value is null ? 0 : revision },
             _ when key == IntentKeys.Rebalance => this with { Rebalance = value is null ? 0 : revision },
             _ when key == IntentKeys.Epoch => this with { Epoch = ulong.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch) ? epoch : 0 },

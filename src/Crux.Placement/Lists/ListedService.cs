@@ -62,7 +62,10 @@ internal sealed record ListedService
     /// <summary>Why it can't run with these documents, with no full stop; null if it can.</summary>
     public string? Problem { get; private init; }
 
+    /// <summary>Its full name.</summary>
     public string Name => Statement.Name;
+
+    public string Horde => HordeNames.HordeOf(Name);
 
     public string Instance => _spec.Instance;
 
@@ -83,11 +86,11 @@ internal sealed record ListedService
     /// <summary>The files of an image that the list names itself. They have no muster record that would keep or release them.</summary>
     public IEnumerable<Checksum> OwnFiles => Statement.Program.Image is { Length: > 0 } ? Checksums.Where(sum => Checksum.TryParse(sum, out _, out _)).Select(Checksum.Parse) : [];
 
-    /// <summary>The services that it uses or lists.</summary>
-    public IEnumerable<string> Called => _spec.Uses.Select(use => use.Service).Concat(_spec.Listed).Select(name => Selector.TryParse(name, out var selector, out _) ? selector.Api : name);
+    /// <summary>The services that it uses or lists without naming their horde.</summary>
+    public IEnumerable<string> Called => _spec.Uses.Select(use => use.Service).Concat(_spec.Listed).Select(name => Selector.TryParse(name, out var selector, out _) ? selector.Group.Length > 0 ? null : selector.Api : name).OfType<string>();
 
     /// <summary>The services whose changed addresses replace its instances.</summary>
-    public IEnumerable<string> ReplacedAfter => _spec.HasChangeSignal || IsJob ? [] : _spec.Listed.Select(name => Selector.Parse(name).Api);
+    public IEnumerable<string> ReplacedAfter => _spec.HasChangeSignal || IsJob ? [] : _spec.Listed.Select(name => HordeNames.Qualify(Horde, Selector.Parse(name).Api));
 
     /// <summary>The statement as <c>crux plan</c> compares it.</summary>
     public IEnumerable<string> Lines =>
@@ -126,7 +129,7 @@ internal sealed record ListedService
         var chosen = artifact switch
         {
             null => Artifact,
-            { Published: { } record } => _written.Program.Update.Follows ? ListFormat.ArtifactOf(record) : null,
+            { Published: { } record } => _written.Program.Update.Follows ? ListFormat.Qualify(Horde, ListFormat.ArtifactOf(record)) : null,
             { Update: { } update } when update.List == Sources.List?.Hash && !_written.Program.IsInstalled => update.Artifact,
             _ => null,
         };

@@ -1,3 +1,4 @@
+using Crux.Services.Hordes;
 using Grpc.Core;
 
 namespace Crux.Placement.Muster;
@@ -19,18 +20,18 @@ internal sealed class MusterDeskService(MusterStore store, RecordRemoval removal
 
     public override async Task<RemovedRecords> Remove(RemoveRecordRequest request, ServerCallContext context)
     {
-        await removal.RemoveAsync(ParseInstance(request.Instance), context.CancellationToken);
+        await removal.RemoveAsync(CallerHorde.Of(context), ParseInstance(request.Instance), context.CancellationToken);
         return new RemovedRecords { Instances = { request.Instance } };
     }
 
     public override async Task<RemovedRecords> SetRetention(RetentionRule request, ServerCallContext context)
     {
         Checked(request.Api);
-        return new RemovedRecords { Instances = { await removal.SetRuleAsync(request, context.CancellationToken) } };
+        return new RemovedRecords { Instances = { await removal.SetRuleAsync(CallerHorde.Of(context), request, context.CancellationToken) } };
     }
 
     public override async Task<RetentionRules> ListRetention(ListRetentionRequest request, ServerCallContext context) =>
-        new() { Rules = { await removal.ListRulesAsync(context.CancellationToken) } };
+        new() { Rules = { await removal.ListRulesAsync(CallerHorde.Of(context), context.CancellationToken) } };
 
     private static string Checked(string name) => name.Length == 0 || NameRules.Holds(name) ? name : throw Invalid($"'{name}' is not a name: it needs {NameRules.InWords}.");
 

@@ -33,6 +33,8 @@ public static class MusterRules
     {
         if (record.Delegation.IsEmpty)
             return document.FindProblem(Kind, flockId, roleOf);
+        if (HordeOf(record, flockId).Length > 0)
+            return "an S3 key can't publish in a horde";
         if (!TryReadDelegation(record, out var signed, out var delegation) || !delegation.PublicKey.Span.SequenceEqual(document.SignerKey.Span))
             return "its delegation is not for the key that signed it";
         return signed.FindProblem(DelegationKind, flockId, roleOf) is { } problem
@@ -53,6 +55,9 @@ public static class MusterRules
         }
         return document is not null && delegation is not null;
     }
+
+    /// <summary>Empty for a record of the flock's own group.</summary>
+    public static string HordeOf(MusterRecord record, string flockId) => flockId.EndsWith($"/{record.Horde}", StringComparison.Ordinal) ? "" : record.Horde;
 
     /// <summary>The archive of a well-formed record, and its further files.</summary>
     public static IEnumerable<Checksum> FilesOf(MusterRecord record) => record.Files.Prepend(record.Checksum).Distinct().Select(Checksum.Parse);

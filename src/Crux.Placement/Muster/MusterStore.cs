@@ -1,5 +1,7 @@
+using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
 using Crux.Pastiche;
+using Crux.Placement.Hordes;
 using Crux.Store;
 using Google.Protobuf;
 using Grpc.Core;
@@ -35,7 +37,7 @@ internal sealed class MusterStore(IGroupInfo info, PasticheSystem pastiche, Node
         Problem = ProblemOf(stored) ?? "",
     };
 
-    public string? ProblemOf(StoredRecord stored) => MusterRules.FindProblem(stored.Document, stored.Record, node.Facts.FlockId, node.Operators.RoleOf);
+    public string? ProblemOf(StoredRecord stored) => MusterRules.FindProblem(stored.Document, stored.Record, node.Facts.FlockId, PublishersOf(stored.Record));
 
     /// <summary>Refuses a record that could not be stored now, before its archive is. Returns what is stored under its name.</summary>
     public async Task<InfoEntry?> DemandPlaceAsync(MusterRecord record, CancellationToken cancellationToken)
@@ -71,6 +73,12 @@ internal sealed class MusterStore(IGroupInfo info, PasticheSystem pastiche, Node
         throw Refused($"The record of {record.Instance} kept changing while it was written. Try again.");
     }
 
+    public string FullNameOf(MusterRecord record) => HordeNames.Qualify(MusterRules.HordeOf(record, node.Facts.FlockId), record.Instance);
+
+    private HordeAuthority Hordes => (node.Operators.Hordes as HordeSystem)?.Mirror.Current ?? new(HordeBook.Empty, node.Facts.FlockId, node.Operators.RoleOf);
+
+    private Func<Id128, OperatorRole> PublishersOf(MusterRecord record) => record.Horde == node.Facts.Group ? node.Operators.RoleOf : Hordes.RolesIn(record.Horde, HordeRights.Publish);
+
     private static RpcException Refused(string message) => new(new Status(StatusCode.FailedPrecondition, message));
 
     // A valid signature replaces one that is not valid any more, and an operator's own replaces that of an S3 key.
@@ -84,10 +92,12 @@ internal sealed class MusterStore(IGroupInfo info, PasticheSystem pastiche, Node
     {
         if (!MusterRules.TryRead(raw, out var document, out var record))
             throw new RpcException(new Status(StatusCode.InvalidArgument, "The muster record is malformed or too large. Compare 'crux --version' with 'fulcrum --version'."));
-        if (MusterRules.FindSignatureProblem(document, record, node.Facts.FlockId, node.Operators.RoleOf) is { } problem)
+        if (MusterRules.FindSignatureProblem(document, record, node.Facts.FlockId, PublishersOf(record)) is { } problem)
             throw new RpcException(new Status(StatusCode.PermissionDenied, $"{record.Instance} was not published: {problem}. See 'crux operator list'."));
-        if (record.Horde != node.Facts.Group)
-            throw Refused($"There is no horde '{record.Horde}'. This flock has only '{node.Facts.Group}'.");
+        if (record.Horde != node.Facts.Group && !Hordes.Book.Hordes.ContainsKey(record.Horde))
+            throw Refused($"There is no horde '{record.Horde}'. See 'crux horde list'.");
+        if (!NameRules.Holds(FullNameOf(record)))
+            throw Refused($"{record.Instance} was not published: with its horde, the name is longer than {NameRules.MaxLength} characters.");
         var held = (await pastiche.ListAsync([.. MusterRules.FilesOf(record)], cancellationToken)).Files.Select(file => file.Checksum);
         if (record.Files.Prepend(record.Checksum).Except(held).FirstOrDefault() is { } missing)
             throw Refused($"{record.Instance} was not published: no reachable node holds {missing}. Run 'crux publish' again.");

@@ -10,31 +10,32 @@ namespace Crux.Placement.Muster;
 /// <summary>Removes muster records, on request and by the retention rules. A record that is in use stays.</summary>
 internal sealed class RecordRemoval(MusterStore store, IGroupInfo info, NodeContext node)
 {
-    private const int WritesPerTransaction = 100;
+    /// <summary>Followed by horde and api.</summary>
+    public const string RulePrefix = "crux/muster-retention/v1/";
 
-    private readonly string _rulePrefix = $"crux/muster-retention/v1/{node.Facts.Group}/";
+    private const int WritesPerTransaction = 100;
 
     public List<Func<CancellationToken, Task<IEnumerable<InstanceUse>>>> Uses { get; } = [];
 
-    public async Task RemoveAsync(InstanceName instance, CancellationToken cancellationToken)
+    public async Task RemoveAsync(string horde, InstanceName instance, CancellationToken cancellationToken)
     {
-        if (await store.ListAsync("", "", instance, cancellationToken) is not [var stored])
+        if (await store.ListAsync(horde, "", instance, cancellationToken) is not [var stored])
             throw new RpcException(new Status(StatusCode.NotFound, $"{instance} is not published. See 'crux muster'."));
-        if ((await ReadUsersAsync(cancellationToken))[stored.Record.Instance].FirstOrDefault() is { } user)
+        if ((await ReadUsersAsync(cancellationToken))[store.FullNameOf(stored.Record)].FirstOrDefault() is { } user)
             throw PlacementFault.Refused($"{instance} was not removed: {user} needs it.");
         if (!await TryDeleteAsync(stored, cancellationToken))
             throw PlacementFault.Refused($"The record of {instance} changed meanwhile. Try again.");
     }
 
-    public async Task<List<RetentionRule>> ListRulesAsync(CancellationToken cancellationToken) => [.. (await info.ListAsync(_rulePrefix, cancellationToken)).Entries
-        .Select(entry => new RetentionRule { Api = entry.Key[_rulePrefix.Length..], Count = uint.TryParse(entry.Value.Span, out var count) ? count : 0 })];
+    public async Task<List<RetentionRule>> ListRulesAsync(string horde, CancellationToken cancellationToken) => [.. (await info.ListAsync(RulesOf(horde), cancellationToken)).Entries
+        .Select(entry => new RetentionRule { Api = entry.Key[RulesOf(horde).Length..], Count = uint.TryParse(entry.Value.Span, out var count) ? count : 0 })];
 
     /// <summary>Returns the instances that the rule has removed.</summary>
-    public async Task<List<string>> SetRuleAsync(RetentionRule rule, CancellationToken cancellationToken)
+    public async Task<List<string>> SetRuleAsync(string horde, RetentionRule rule, CancellationToken cancellationToken)
     {
         var value = rule.HasCount ? Encoding.ASCII.GetBytes(rule.Count.ToString(CultureInfo.InvariantCulture)) : null;
-        await info.CommitAsync(new([], [new InfoWrite(_rulePrefix + rule.Api, value)]), cancellationToken);
-        return await ApplyRulesAsync(rule.Api, spared: "", cancellationToken);
+        await info.CommitAsync(new([], [new InfoWrite(RulesOf(horde) + rule.Api, value)]), cancellationToken);
+        return await ApplyRulesAsync(horde, rule.Api, spared: "", cancellationToken);
     }
 
     /// <summary>Applies the rules after a publication, which a failure here must not spoil. The next publication catches up.</summary>
@@ -42,7 +43,7 @@ internal sealed class RecordRemoval(MusterStore store, IGroupInfo info, NodeCont
     {
         try
         {
-            return await ApplyRulesAsync(published.Api, published.Instance, cancellationToken);
+            return await ApplyRulesAsync(published.Horde, published.Api, published.Instance, cancellationToken);
         }
         catch (RpcException)
         {
@@ -50,16 +51,18 @@ internal sealed class RecordRemoval(MusterStore store, IGroupInfo info, NodeCont
         }
     }
 
-    private async Task<List<string>> ApplyRulesAsync(string api, string spared, CancellationToken cancellationToken)
+    private string RulesOf(string horde) => $"{RulePrefix}{(horde.Length > 0 ? horde : node.Facts.Group)}/";
+
+    private async Task<List<string>> ApplyRulesAsync(string horde, string api, string spared, CancellationToken cancellationToken)
     {
-        var counts = (await ListRulesAsync(cancellationToken)).ToDictionary(rule => rule.Api, rule => rule.Count);
+        var counts = (await ListRulesAsync(horde, cancellationToken)).ToDictionary(rule => rule.Api, rule => rule.Count);
         if (counts.Count == 0)
             return [];
         // Records that can't run are counted apart, so that they never displace those that can.
-        var old = (await store.ListAsync("", api, null, cancellationToken)).GroupBy(it => (it.Name.Api, CanRun: store.ProblemOf(it) is null))
+        var old = (await store.ListAsync(horde, api, null, cancellationToken)).GroupBy(it => (it.Name.Api, CanRun: store.ProblemOf(it) is null))
             .SelectMany(group => group.Where((_, newer) => counts.GetValueOrDefault(group.Key.Api, counts.GetValueOrDefault("")) is > 0 and var kept && newer >= kept));
         var (users, removed) = (await ReadUsersAsync(cancellationToken), new List<string>());
-        foreach (var stored in old.Where(it => it.Record.Instance != spared && !users.Contains(it.Record.Instance)))
+        foreach (var stored in old.Where(it => it.Record.Instance != spared && !users.Contains(store.FullNameOf(it.Record))))
         {
             if (await TryDeleteAsync(stored, cancellationToken))
                 removed.Add(stored.Record.Instance);

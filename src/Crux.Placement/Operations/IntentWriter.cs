@@ -14,7 +14,7 @@ namespace Crux.Placement.Operations;
 internal sealed class IntentWriter(NodeContext node)
 {
     /// <summary>How often a change is tried again when another operator changed a list at the same time.</summary>
-    private const int MaxAttempts = 8;
+    private const int MaxAttempts = 32;
 
     /// <summary>Layers that one change releases, and restart marks that it deletes. Further layers stay until 'crux files rm', and further marks until the next change.</summary>
     private const int MaxCleanups = 100;
@@ -23,25 +23,23 @@ internal sealed class IntentWriter(NodeContext node)
 
     public async Task<Intent> ReadAsync(CancellationToken cancellationToken) => Intent.Of(await ListAsync(cancellationToken));
 
-    public string? FindProblem(AppliedList list) => Signatures.Of(node).CheckList(list);
+    public string? FindProblem(AppliedList list, Intent intent) => Signatures.Of(node).With(intent.Hordes).CheckList(list);
 
     public Task<IntentReply> ApplyAsync(byte[] document, CancellationToken cancellationToken)
     {
         var list = new Document(document).List;
-        if (FindProblem(list) is { } problem)
-            throw PlacementFault.Refused($"The list is refused: {problem}. See 'crux operator list' for who may apply lists.");
         return ChangeListAsync(list.Name, list, cancellationToken);
     }
 
     public async Task<IntentReply> UpdateAsync(byte[] raw, CancellationToken cancellationToken)
     {
-        var document = new Document(raw);
-        if ((document.Update is null ? "it is malformed" : Signatures.Of(node).CheckArtifact(document)) is { } unsigned)
+        var (document, intent) = (new Document(raw), await ReadAsync(cancellationToken));
+        if ((document.Update is null ? "it is malformed" : Signatures.Of(node).With(intent.Hordes).CheckArtifact(document)) is { } unsigned)
             throw PlacementFault.Refused($"The update is refused: {unsigned}. See 'crux operator list' for who may update services.");
-        var intent = await ReadAsync(cancellationToken);
         var service = Find(intent, InstanceStates.ApiOf(document.Update!.Artifact.Instance));
         if (service.With(document, intent.Manifests.GetValueOrDefault(service.Name)).Problem is { } problem)
             throw PlacementFault.Refused($"The update is refused: {problem}.");
+        var warnings = await new HordeAdmission(node).AdmitAsync(service.Horde, [service.With(document, manifest: null)], intent, cancellationToken);
         var outcome = await _store.CommitAsync(new([new(IntentKeys.Lists + service.List, intent.Lists[service.List].Revision)], [new(IntentKeys.Updates + service.Name, raw)]), cancellationToken);
         if (!outcome.Succeeded)
             throw PlacementFault.Refused($"The list '{service.List}' was changed at the same time. Try again.");
@@ -49,7 +47,7 @@ internal sealed class IntentWriter(NodeContext node)
         {
             Changed = true,
             Revision = outcome.Revision,
-            Warnings = { service.Statement.Instance is { } named && named.ToString() != document.Update.Artifact.Instance ? [$"The list '{service.List}' names {named}, so applying it again goes back to that."] : Array.Empty<string>() },
+            Warnings = { service.Statement.Instance is { } named && named.ToString() != document.Update.Artifact.Instance ? [$"The list '{service.List}' names {named}, so applying it again goes back to that."] : Array.Empty<string>(), warnings },
         };
     }
 
@@ -65,7 +63,7 @@ internal sealed class IntentWriter(NodeContext node)
             var record = stored?.Record?.Clone() ?? throw PlacementFault.Refused($"Proctor has not started {name} yet. See 'crux ps'.");
             if (record.Control(request) is { } problem)
                 throw PlacementFault.Refused(problem);
-            if (record.IsBackwards && new Catalog(intent, Signatures.Of(node)).Services[name].Previous is { } previous && Signatures.Of(node).CheckService(previous) is { } unsigned)
+            if (record.IsBackwards && new Catalog(intent, Signatures.Of(node)).Services[name].Previous is { } previous && Signatures.Of(node).With(intent.Hordes).CheckService(previous) is { } unsigned)
                 throw PlacementFault.Refused($"The earlier version can't be started, because {unsigned}. To go back, use 'crux update {name} --to {previous.Instance}'.");
             if (record.Equals(stored.Record))
                 return new IntentReply { Revision = stored.Revision };
@@ -88,7 +86,8 @@ internal sealed class IntentWriter(NodeContext node)
     public async Task<IntentReply> GetRevisionAsync(string name, CancellationToken cancellationToken)
     {
         var listing = await ListAsync(cancellationToken);
-        var published = await _store.ListAsync($"{IntentKeys.Muster}{node.Facts.Group}/{Find(Intent.Of(listing), name).Name}/", cancellationToken);
+        var service = Find(Intent.Of(listing), name);
+        var published = await _store.ListAsync($"{IntentKeys.Muster}{(service.Horde.Length > 0 ? service.Horde : node.Facts.Group)}/{HordeNames.LocalOf(service.Name)}/", cancellationToken);
         return new IntentReply { Revision = listing.Entries.Concat(published.Entries).Max(entry => entry.Revision) };
     }
 
@@ -162,18 +161,23 @@ internal sealed class IntentWriter(NodeContext node)
             var old = before.Lists.GetValueOrDefault(name);
             if (list is null && old is null)
                 throw PlacementFault.Refused($"There is no list '{name}'. 'crux lists' shows them.");
+            if (list is not null && FindProblem(list, before) is { } problem)
+                throw PlacementFault.Refused($"The list is refused: {problem}. See 'crux {(list.Body.Horde.Length > 0 ? "horde " : "")}operator list' for who may apply lists.");
             if (list is not null && before.FindConflict(list) is { } conflict)
                 throw PlacementFault.Refused(conflict);
             var after = list is null ? before with { Lists = before.Lists.Remove(name) } : before.With(list);
-            if (old is not null && old.Body.Equals(list?.Body) && FindProblem(old) is null && RunsAsListed(before, old))
-                return new IntentReply { Revision = old.Revision, Warnings = { after.FindDanglingNames() } };
+            if ((list is null ? [] : await new HordeAdmission(node).TryAdmitAsync(list, before, cancellationToken)) is not { } warnings)
+                continue;
+            warnings.AddRange(after.FindDanglingNames(HordeNames.HordeOf(name)));
+            if (old is not null && old.Body.Equals(list?.Body) && FindProblem(old, before) is null && RunsAsListed(before, old))
+                return new IntentReply { Revision = old.Revision, Warnings = { warnings } };
 
-            var unchanged = new InfoCondition(IntentKeys.ListsLock, listing.Entries.FirstOrDefault(entry => entry.Key == IntentKeys.ListsLock)?.Revision ?? 0);
+            var unchanged = new InfoCondition(IntentKeys.ListsLock, before.ListsLock);
             var removed = before.Restarts.Keys.Except(after.Services.Select(service => service.Name)).Select(service => new InfoWrite(IntentKeys.Restarts + service, null));
             removed = (old?.ReleaseImages(after.Services, node.Clock.Time.GetUtcNow()) ?? []).Concat(removed);
             var outcome = await _store.CommitAsync(new([unchanged], [new(IntentKeys.Lists + name, list?.Document?.Raw.ToArray()), new(IntentKeys.ListsLock, []), .. removed.Take(MaxCleanups)]), cancellationToken);
             if (outcome.Succeeded)
-                return new IntentReply { Changed = true, Revision = outcome.Revision, Warnings = { after.FindDanglingNames() } };
+                return new IntentReply { Changed = true, Revision = outcome.Revision, Warnings = { warnings } };
         }
         throw PlacementFault.Refused("Other lists kept changing, so this one was not written. Try again.");
     }

@@ -38,7 +38,7 @@ internal sealed class PlacementsService(NodeContext node) : Placements.Placement
     public override async Task GetLists(GetListsRequest request, IServerStreamWriter<ListState> responseStream, ServerCallContext context)
     {
         var catalog = new Catalog(await _intent.ReadAsync(context.CancellationToken), Signatures.Of(node));
-        foreach (var list in catalog.Intent.Lists.Values.Where(list => request.Name.Length == 0 || list.Name == request.Name))
+        foreach (var list in catalog.Intent.Lists.Values.Where(list => request.Name.Length == 0 ? InstanceStates.IsIn(request.Horde, list.Name) : list.Name == request.Name))
         {
             var state = new ListState
             {
@@ -49,7 +49,7 @@ internal sealed class PlacementsService(NodeContext node) : Placements.Placement
                 Source = request.Name.Length > 0 ? list.Body.Source : "",
                 Hash = list.Document?.Hash ?? "",
                 Document = Document.BytesOf(request.Name.Length > 0 ? list.Document : null),
-                Problem = _intent.FindProblem(list) ?? "",
+                Problem = catalog.Signatures.CheckList(list) ?? "",
             };
             await responseStream.WriteAsync(state, context.CancellationToken);
         }

@@ -74,6 +74,8 @@ internal sealed class NodeRecord(NodeId id)
 
     public string StateOf(string instanceId) => AwaySince is null ? InstanceStates.Of(Reported.GetValueOrDefault(instanceId)) : InstanceStates.Unknown;
 
-    public PlanNode ForPlanner(bool isDraining) =>
-        new(id, Inventory.Name, Inventory.Rack, Inventory.CpuMillis, Inventory.MemoryBytes, Inventory.Attributes) { IsDraining = isDraining };
+    /// <param name="assigned">An operator's attributes, which override the node's own.</param>
+    public PlanNode ForPlanner(bool isDraining, IReadOnlyDictionary<string, string> assigned) =>
+        new(id, Inventory.Name, Inventory.Rack, Inventory.CpuMillis, Inventory.MemoryBytes, assigned.Count == 0 ? Inventory.Attributes : assigned.UnionBy(Inventory.Attributes, it => it.Key).ToDictionary())
+        { IsDraining = isDraining };
 }

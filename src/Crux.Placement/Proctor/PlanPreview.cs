@@ -14,6 +14,8 @@ internal sealed class PlanPreview
     private readonly Intent _intent;
     private readonly List<ListedService> _before, _after;
     private readonly PlanInput _input;
+    private readonly Catalog _catalog;
+    private readonly AppliedList? _list;
     private readonly HashSet<string> _idle;
     private readonly ILookup<string, PlacedInstance> _instances;
 
@@ -21,9 +23,10 @@ internal sealed class PlanPreview
     public PlanPreview(ProctorMachine machine, PreviewRequest request, Instant now)
     {
         (_request, _intent, _before, _after) = (request, machine.Intent, [.. machine.Catalog.Effective], [.. machine.Catalog.Effective]);
+        _catalog = machine.Catalog;
         if (request.List is not null)
         {
-            var list = AppliedList.Of(request.List);
+            var list = _list = AppliedList.Of(request.List);
             if ((list.Problem is { } problem ? $"The list can't be used: {problem}." : _intent.FindConflict(list)) is { } refusal)
                 throw PlacementFault.Refused(refusal);
             _after = [.. _intent.Bound(list).UnionBy(_before.Where(service => service.List != list.Name), service => service.Name)];
@@ -31,7 +34,7 @@ internal sealed class PlanPreview
         }
         _input = machine.InputFor(_after, now);
         // The list's scheduled jobs start nothing now, but must have a node when their time comes.
-        _idle = [.. _after.Where(service => service.List == request.List?.Name && service.Statement.Schedule is not null && machine.IsIdle(service, now)).Select(service => service.Name)];
+        _idle = [.. _after.Where(service => service.List == _list?.Name && service.Statement.Schedule is not null && machine.IsIdle(service, now)).Select(service => service.Name)];
         _instances = machine.Instances().ToLookup(instance => instance.Assignment.Service);
     }
 
@@ -44,13 +47,21 @@ internal sealed class PlanPreview
         var plans = Planner.Plan(_input with { Nodes = [.. _input.Nodes.Where(node => !lostIds.Contains(node.Id))] }).ToDictionary(plan => plan.Service.Name);
         var (before, after) = (_before.ToDictionary(it => it.Name), _after.ToDictionary(it => it.Name));
         var names = _input.Nodes.ToDictionary(node => node.Id, node => node.Name);
-        var reply = new PreviewReply { Nodes = (uint)(_input.Nodes.Count - lost.Count), LostNodes = { lost.Select(node => node.Name).Order(StringComparer.Ordinal) }, Warnings = { _intent.FindDanglingNames(), _intent.FindPortClashes() } };
-        foreach (var name in before.Keys.Union(after.Keys).Order(StringComparer.Ordinal))
+        var horde = _request.List?.Horde ?? _request.Horde;
+        var reply = new PreviewReply
+        {
+            Nodes = (uint)(_input.Nodes.Count - lost.Count),
+            LostNodes = { lost.Select(node => node.Name).Order(StringComparer.Ordinal) },
+            Warnings = { _intent.FindDanglingNames(horde), _intent.FindPortClashes(horde) },
+            Admission = AdmissionPreview.Judge(_catalog, horde, _list, _input),
+            ListsRevision = _intent.ListsLock,
+        };
+        foreach (var name in before.Keys.Union(after.Keys).Where(name => InstanceStates.IsIn(horde, name)).Order(StringComparer.Ordinal))
         {
             var (service, plan) = (after.GetValueOrDefault(name), plans.GetValueOrDefault(name));
             var steps = Steps(service, plan?.Slots ?? [], _instances[name], names).OrderBy(step => step.Index).ToList();
             if (_idle.Contains(name))
-                plan = Planner.Plan(_input with { Services = [.. _input.Services.Select(it => it.Name == name ? service!.Statement : it)] }).First(it => it.Service.Name == name);
+                plan = Planner.Plan(_input with { Services = [.. _input.Services.Select(it => it.Name == name ? _intent.Hordes.Map.Confine(service!.Statement) : it)] }).First(it => it.Service.Name == name);
             var change = new ServiceChange
             {
                 Name = name,
@@ -64,7 +75,7 @@ internal sealed class PlanPreview
             };
             if (service is { IsJob: false } && before.TryGetValue(name, out var old) && old.Digest != service.Digest && Fit.FindProblem(service, plan!, _input.Nodes, _instances[name]) is { } misfit)
                 reply.Warnings.Add($"The change of {name} would be refused: {misfit}.");
-            var isAsked = _request.List is null || service?.List == _request.List.Name;
+            var isAsked = _list is null || service?.List == _list.Name;
             if (isAsked && plan is { Wanted: 0, Service.Max: > 0 })
                 reply.Warnings.AddRange(plan.Rules.Where(rule => rule.Removed > 0 && plan.Service.Needs.Any(need => need.Text == rule.Rule)).Select(rule => $"{name} would run nowhere: {rule.Rule}."));
             if (steps.Count > 0 || !change.Before.Equals(change.After) || (change.Unplaced > 0 && isAsked))

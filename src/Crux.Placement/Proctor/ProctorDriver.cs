@@ -1,5 +1,6 @@
 using Crux.Node.Systems;
 using Crux.Placement.Envoy;
+using Crux.Placement.Hordes;
 using Crux.Placement.Lists;
 using Crux.Store;
 using Grpc.Core;
@@ -145,6 +146,9 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
         var restarting = node.Get<Overlay.OverlaySystem>().Restarting;
         foreach (var (dean, share) in machine.Step(node.Clock.Now(), alive + (restarting is { } updated && !IsAlive(updated) ? 1 : 0), id => id == restarting || IsAlive(id)))
             _deans[dean].Send(share);
+        // The leader keeps the peers of hordes up to date.
+        if (!machine.Intent.Hordes.IsEmpty)
+            node.Get<HordeSystem>().Mirror.Start();
         if (machine.Transaction is not null)
             _stepped.Set();
         if (machine.IsBalanced && machine.Planned.Rebalance != 0)

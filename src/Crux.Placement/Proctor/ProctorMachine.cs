@@ -135,8 +135,8 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
         var digests = wanted.ToDictionary(service => service.Name, service => service.Digest);
         var isOutdated = Instances().ToLookup(instance => instance.Assignment.Digest != digests.GetValueOrDefault(instance.Assignment.Service));
         return new PlanInput(
-            [.. wanted.Select(service => IsIdle(service, now) ? service.Statement with { On = null, Min = 0, Max = 0 } : service.Statement)],
-            [.. _nodes.Values.Select(node => node.ForPlanner(Intent.Drains.ContainsKey(node.Id)))],
+            [.. wanted.Select(service => IsIdle(service, now) ? service.Statement with { On = null, Min = 0, Max = 0 } : service.Statement).Select(Intent.Hordes.Map.Confine)],
+            [.. _nodes.Values.Select(node => node.ForPlanner(Intent.Drains.ContainsKey(node.Id), Intent.Hordes.Map.AttributesOf(node.Id)))],
             [.. isOutdated[false].Concat(isOutdated[true]).Select(instance => instance.Slot)])
         {
             Outdated = isOutdated[true].DistinctBy(instance => instance.Slot).ExceptBy(isOutdated[false].Select(it => it.Slot), it => it.Slot).ToDictionary(it => it.Slot, it => it.Reserved),
@@ -247,7 +247,7 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
     private string? FindMisfit(ListedService next, IEnumerable<PlacedInstance> instances, Instant now)
     {
         // Deans check too, but only after an instance that must stop first has stopped.
-        if (instances.Any() && signatures.CheckService(next) is { } unsigned)
+        if (instances.Any() && Catalog.Signatures.CheckService(next) is { } unsigned)
             return unsigned;
         var others = Catalog.Services.Values.Where(it => it.Name != next.Name).Select(it => it is { HasRequest: true, Requested.Problem: null } ? it.Requested : it.Effective);
         var input = InputFor([next, .. others.OfType<ListedService>()], now);

@@ -50,6 +50,7 @@ internal sealed class ShareComposer
                 select new Supplement { Service = service.Name, Artifact = Document.BytesOf(service.Sources.Artifact), Manifest = Document.BytesOf(service.Sources.Manifest) },
             },
             Duties = duties,
+            Hordes = { _catalog.Intent.Hordes.ProofFor(node.Id, unaccepted.Select(service => service.Horde).Distinct()) },
         };
     }
 

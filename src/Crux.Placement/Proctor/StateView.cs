@@ -16,7 +16,8 @@ internal static class StateView
         return new PlacementState
         {
             Revision = machine.TakenRevision,
-            Holding = machine.IsHolding ? "Proctor has just started on a new leader, and waits a few seconds for the nodes to report what they run." : "",
+            Holding = machine.IsHolding ? "Proctor has just started on a new leader, and waits a few seconds for the nodes to report what they run."
+                : machine.Catalog.Signatures.Hordes.FindProblem(request.Horde) is { } problem ? $"Nothing is started or moved, because {problem}." : "",
             Nodes = (uint)machine.Nodes.Count,
             Volumes = { request.IncludeVolumes ? machine.Volumes : [] },
             Rebalancing = machine.Planned.Rebalance != 0,
@@ -25,6 +26,7 @@ internal static class StateView
             {
                 from service in machine.Services
                 where request.Service.Length == 0 || request.Service == service.Service.Name || request.Service == service.Service.Instance
+                where InstanceStates.IsIn(request.Horde, service.Service.Name)
                 where request.List.Length == 0 || request.List == service.Service.List
                 orderby service.Service.Name
                 select Describe(machine, service, refusals[service.Service.Name].FirstOrDefault() ?? "", withHistory: request.Service.Length > 0),

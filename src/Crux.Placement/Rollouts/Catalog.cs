@@ -1,3 +1,4 @@
+using Crux.Placement.Hordes;
 using Crux.Placement.Lists;
 
 namespace Crux.Placement.Rollouts;
@@ -9,11 +10,11 @@ internal sealed class Catalog
 
     public Catalog(Intent intent, Signatures signatures)
     {
-        Intent = intent;
-        var published = intent.Published.Values.ToLookup(document => document.Published?.Api);
+        (Intent, Signatures) = (intent, signatures.With(intent.Hordes));
+        var published = intent.Published.Values.ToLookup(document => document.Published is { } record ? (Signatures.HordeOf(record), record.Api) : default);
         foreach (var listed in intent.Services)
         {
-            var requested = listed.With(ChooseArtifact(listed, published[listed.Name], signatures), intent.Manifests.GetValueOrDefault(listed.Name));
+            var requested = listed.With(ChooseArtifact(listed, published[(listed.Horde, HordeNames.LocalOf(listed.Name))]), intent.Manifests.GetValueOrDefault(listed.Name));
             foreach (var document in requested.Sources.All)
                 _requested[document.Hash] = document;
             // A job has no rollout: each run uses what is requested.
@@ -22,10 +23,14 @@ internal sealed class Catalog
             Services[listed.Name] = new ServiceVersions(requested, stored?.Record, Usable(effective), Usable(Resolve(listed.Name, stored?.Record?.Previous)));
         }
 
-        static ListedService? Usable(ListedService? service) => service?.Problem is null ? service : null;
+        // The instances of a horde whose records can't be trusted are left as they are.
+        ListedService? Usable(ListedService? service) => service is { Problem: null } && Signatures.Hordes.FindProblem(service.Horde) is null ? service : null;
     }
 
     public Intent Intent { get; }
+
+    /// <summary>With the hordes of <see cref="Intent"/>.</summary>
+    public Signatures Signatures { get; }
 
     public SortedDictionary<string, ServiceVersions> Services { get; } = new(StringComparer.Ordinal);
 
@@ -43,13 +48,14 @@ internal sealed class Catalog
         return Resolve(name, release.Placement) is { Problem: null } placement ? service?.PlacedAs(placement) : service;
     }
 
-    private Document? ChooseArtifact(ListedService listed, IEnumerable<Document> published, Signatures signatures)
+    private Document? ChooseArtifact(ListedService listed, IEnumerable<Document> published)
     {
         var update = Intent.Updates.GetValueOrDefault(listed.Name) is { Update: { } body } found && body.List == listed.Sources.List?.Hash ? found : null;
         if (!listed.Statement.Program.Update.Follows)
             return update;
-        var known = InstanceName.Parse(update?.Update?.Newest ?? listed.Instance);
-        var newer = published.Where(record => NameOf(record).CompareTo(known) > 0).OrderByDescending(NameOf).FirstOrDefault(record => signatures.CheckArtifact(record) is null);
+        var known = InstanceName.Parse(HordeNames.LocalOf(update?.Update?.Newest ?? listed.Instance));
+        var newer = published.Where(record => NameOf(record).CompareTo(known) > 0).OrderByDescending(NameOf)
+            .FirstOrDefault(record => Signatures.CheckArtifact(record) is null && (listed.Horde.Length == 0 || !AdmissionRules.Check(listed.With(record, manifest: null), Intent, Signatures).Any(it => it.Denied)));
         // What was followed stays, even if its publisher is no operator any more.
         var followed = Intent.Rollouts.GetValueOrDefault(listed.Name)?.Record?.Requested is { } last && last.List == listed.Sources.List?.Hash ? Find(last.Artifact) : null;
         return followed?.Published is not null && NameOf(followed).CompareTo(newer is null ? known : NameOf(newer)) > 0 ? followed : newer ?? update;

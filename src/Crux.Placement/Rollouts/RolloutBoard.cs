@@ -39,7 +39,7 @@ internal sealed class RolloutBoard(Func<Instant, long> unixMsOf)
             if (!next.Equals(record))
                 changes.Add((name, next));
         }
-        changes.AddRange(catalog.Services.Values.Where(it => it is { Effective: null, HasRequest: true }).Select(it => (it.Name, intake.Take(it, []))));
+        changes.AddRange(catalog.Services.Values.Where(it => it is { Effective: null, HasRequest: true } && catalog.Signatures.Hordes.FindProblem(it.Requested.Horde) is null).Select(it => (it.Name, intake.Take(it, []))));
         Transaction = isHolding ? null : RolloutWrites.Of(catalog, changes, unixMsOf(now));
         return steps;
 

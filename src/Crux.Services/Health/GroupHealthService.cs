@@ -1,4 +1,5 @@
 using Crux.Machines.Registry;
+using Crux.Services.Hordes;
 using Crux.Services.Reeve;
 using Grpc.Core;
 using Grpc.Health.V1;
@@ -11,7 +12,7 @@ namespace Crux.Services.Health;
 /// The standard health protocol for any service of the group, on the node's socket: the name asked for is a selector, and the answer is
 /// whether a client on this node would be given somebody to call. An empty name is about the node itself.
 /// </summary>
-internal sealed class GroupHealthService(ReeveDriver reeve, SelectorShares shares, IHostApplicationLifetime lifetime) : Grpc.Health.V1.Health.HealthBase
+internal sealed class GroupHealthService(ReeveDriver reeve, SelectorShares shares, IGroupView view, IHostApplicationLifetime lifetime) : Grpc.Health.V1.Health.HealthBase
 {
     public override async Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context)
     {
@@ -70,6 +71,8 @@ internal sealed class GroupHealthService(ReeveDriver reeve, SelectorShares share
     {
         if (!Selector.TryParse(request.Service, out var selector, out var problem))
             throw RpcFault.Invalid(problem);
+        if (new HordeQuery(view.Current.Group, CallerHorde.Of(context), selector) is { ConcernsHorde: true } query)
+            selector = query.Candidates[0];
         shares.Take(context, selector);
         return selector;
     }

@@ -1,4 +1,5 @@
 using Crux.Protos;
+using Crux.Services.Hordes;
 using Grpc.Core;
 using Microsoft.Extensions.Hosting;
 
@@ -22,6 +23,8 @@ internal sealed class HeartbeaterService(HeartbeaterDriver driver, ILocalNames n
                 var sent = request.Points.Take(driver.MaxPoints + 1).ToList();
                 // The others are not kept for as long as the caller likes to wait with reading.
                 request.Points.Clear();
+                if (CallerHorde.Of(context) is { Length: > 0 } horde)
+                    sent.ForEach(point => (point.Instance, point.Group) = (HordeNames.Qualify(horde, point.Instance), point.Group == horde ? "" : point.Group));
                 var foreign = sent.Where(_ => sent.Count <= driver.MaxPoints).Select(point => point.Instance).Distinct().ToDictionary(name => name, name => names.FindProblem(context, name)?.TrimEnd('.'), StringComparer.Ordinal);
                 var points = sent.Where(point => foreign.GetValueOrDefault(point.Instance) is null).Select(HealthShape.Read).ToList();
                 var refused = request.Goodbye ? [] : await driver.BeatAsync(process, points, life.Token);

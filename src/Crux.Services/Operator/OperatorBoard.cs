@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Crux.Machines.Flock.Authority;
+using Crux.Services.Hordes;
 
 namespace Crux.Services.Operator;
 
@@ -16,6 +17,24 @@ public sealed class OperatorBoard(ReadOnlyMemory<byte> rootKey)
     /// <summary>The operators beside the root key.</summary>
     public OperatorRoster Roster => _roster;
 
+    /// <summary>Null on a node without that system. Set it before the servers start.</summary>
+    public IHordeAccess? Hordes { get; set; }
+
+    /// <summary>Has the connections of former guests closed.</summary>
+    public void ReviewGuests() => Changed?.Invoke();
+
+    /// <summary>Whether a key is that of an operator or of a horde's guest.</summary>
+    public bool MayConnect(Id128 key) => RoleOf(key) != OperatorRole.None || Hordes?.IsGuest(key) == true;
+
+    /// <summary>The roles by which a signature about a service is judged: for one of a horde, its deployers count too.</summary>
+    public async Task<Func<Id128, OperatorRole>> RolesAboutAsync(string fullName, CancellationToken cancellationToken)
+    {
+        if (Hordes is null || HordeNames.HordeOf(fullName) is not { Length: > 0 } horde)
+            return RoleOf;
+        await Hordes.LoadAsync(cancellationToken);
+        return Hordes.DeployersOf(horde);
+    }
+
     /// <summary>Puts up who it is from now on.</summary>
     public void Show(OperatorRoster roster)
     {
@@ -30,7 +49,7 @@ public sealed class OperatorBoard(ReadOnlyMemory<byte> rootKey)
     public OperatorRole RoleOf(Id128 key) => key == _root ? OperatorRole.Root : _roster.Find(key)?.Role ?? OperatorRole.None;
 
     /// <summary>What the holder of a key is called.</summary>
-    public string NameOf(Id128 key) => key == _root ? "root" : _roster.Find(key)?.Name ?? key.ToString()[..8];
+    public string NameOf(Id128 key) => key == _root ? "root" : _roster.Find(key)?.Name ?? Hordes?.NameOf(key) ?? key.ToString()[..8];
 
     /// <summary>What stands for the key that a certificate shows.</summary>
     public static Id128 KeyOf(X509Certificate2 certificate)

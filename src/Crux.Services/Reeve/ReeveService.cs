@@ -1,5 +1,6 @@
 using Crux.Protos;
 using Crux.Services.Health;
+using Crux.Services.Hordes;
 using Crux.Services.Trust;
 using Grpc.Core;
 using Microsoft.Extensions.Hosting;
@@ -9,35 +10,39 @@ namespace Crux.Services.Reeve;
 /// <summary>The local face of the node.</summary>
 internal sealed class ReeveService(
     ReeveDriver driver, HeartbeaterDriver heartbeater, StatementSigner signer, KeyGenerations generations, RuleBoard rules, SelectorShares shares, ILocalNames names, IGroupView view, PeerDoor door,
-    TimeProvider time, IHostApplicationLifetime lifetime)
+    TimeProvider time, IHostApplicationLifetime lifetime, IHordeLookup? hordes = null)
     : Protos.Reeve.ReeveBase
 {
-    public override Task<EnrollReply> Enroll(EnrollRequest request, ServerCallContext context)
+    public override async Task<EnrollReply> Enroll(EnrollRequest request, ServerCallContext context)
     {
-        var self = heartbeater.Self;
+        var horde = CallerHorde.Of(context);
+        var self = horde.Length > 0 ? heartbeater.Self with { Group = horde } : heartbeater.Self;
         if (!StatementRules.TryAcknowledge(rules.Current.Set, self.Id, request.Also.Prepend(request.Service), out var acknowledged, out var banned))
             throw RpcFault.Denied($"An operator has revoked the keys of {banned} on this node for good. See 'crux trust rules'; 'crux trust restore' undoes it.");
         if (!StatementRules.TryRead(request, self, generations.Current.Of(request.Also.Prepend(request.Service)), acknowledged, time.GetUtcNow(), out var statement, out var problem))
             throw RpcFault.Invalid(problem);
         foreach (var name in request.Also.Prepend(request.Service))
         {
-            if (names.FindProblem(context, name) is { } foreign)
+            if (names.FindProblem(context, name.StartsWith(ILocalNames.ReservedPrefix, StringComparison.Ordinal) ? name : HordeNames.Qualify(horde, name)) is { } foreign)
                 throw RpcFault.Denied(foreign);
         }
-        var reply = new EnrollReply { Statement = signer.Sign(statement), Node = EntryShape.ToProto(self) };
+        var abroad = horde.Length > 0 && hordes is not null ? await hordes.TrySignAbroadAsync(statement, context.CancellationToken) : null;
+        var reply = new EnrollReply { Statement = abroad ?? signer.Sign(statement), Node = EntryShape.ToProto(self) };
         foreach (var name in request.Also.Prepend(request.Service))
             generations.SignedFor.Note(name);
         driver.Reporter.Enrolled(request.Service);
-        return Task.FromResult(reply);
+        return reply;
     }
 
     public override async Task<FindReply> Find(FindRequest request, ServerCallContext context)
     {
         if (!OfferShape.TryRead(request.Selector, out var selector, out var problem))
             throw RpcFault.Invalid(problem);
-        shares.Take(context, selector);
+        var query = Admit(selector, request.Caller, context);
         try
         {
+            if (query is not null)
+                return await hordes!.FindAsync(query, request.Explain, context.CancellationToken);
             var offering = await driver.FindOfferingAsync(selector, context.CancellationToken);
             return request.Explain ? OfferShape.ToProto(offering.Answer, explain: true) : offering.Reply;
         }
@@ -51,11 +56,11 @@ internal sealed class ReeveService(
     {
         if (!OfferShape.TryRead(request.Selector, out var selector, out var problem))
             throw RpcFault.Invalid(problem);
-        shares.Take(context, selector);
+        var query = Admit(selector, request.Caller, context);
         using var life = new StreamLife(context, lifetime);
         try
         {
-            await foreach (var reply in driver.WatchAsync(selector, life.Token))
+            await foreach (var reply in query is null ? driver.WatchAsync(selector, life.Token) : hordes!.WatchAsync(query, life.Token))
                 await responseStream.WriteAsync(reply, life.Token);
         }
         catch (OperationCanceledException) when (life.IsOver)
@@ -122,5 +127,14 @@ internal sealed class ReeveService(
         {
         }
         life.ThrowIfNodeStops();
+    }
+
+    // Counts the selector against its user. Returns null unless a horde is concerned.
+    private HordeQuery? Admit(Crux.Selector selector, string caller, ServerCallContext context)
+    {
+        var query = hordes is not null && new HordeQuery(view.Current.Group, CallerHorde.Of(context), selector, caller) is { ConcernsHorde: true } asked ? asked : null;
+        foreach (var followed in query?.Candidates ?? [selector])
+            shares.Take(context, followed);
+        return query;
     }
 }

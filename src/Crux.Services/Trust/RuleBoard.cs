@@ -1,3 +1,5 @@
+using Crux.Machines.Trust;
+
 namespace Crux.Services.Trust;
 
 /// <summary>Where the rules in force are put up for everybody on this node. A slow reader skips to the newest.</summary>
@@ -15,9 +17,18 @@ public sealed class RuleBoard
     {
         lock (_gate)
         {
+            if (_rules.Current.Peers is { } peers)
+                rules = rules with { Peers = peers };
             if (rules != _rules.Current)
                 _rules.Publish(rules);
         }
+    }
+
+    /// <summary>Sets what the peers of each horde may call.</summary>
+    public void ShowPeers(ILookup<string, PeerAccess> peers)
+    {
+        lock (_gate)
+            _rules.Publish(_rules.Current with { Peers = peers });
     }
 
     /// <summary>What holds now, and after every change.</summary>

@@ -16,15 +16,16 @@ internal static class RuleShape
     private const int MaxPathLength = 256;
 
     /// <summary>What concerns each of these; null where that is more than one answer may be. A rule about everybody is repeated for each, and made once.</summary>
-    public static List<TargetRules>? ToProto(RuleSet set, IEnumerable<(string Group, InstanceName Instance)> targets)
+    /// <param name="peers">For services of a horde, that horde's peers.</param>
+    public static List<TargetRules>? ToProto(RuleSet set, IEnumerable<(string Group, InstanceName Instance)> targets, IEnumerable<PeerAccess>? peers = null)
     {
         var made = new Dictionary<TrustRule, Rule>(ReferenceEqualityComparer.Instance);
         var (all, bytes) = (new List<TargetRules>(), 0L);
         foreach (var (group, instance) in targets)
         {
-            var name = instance.ToString();
-            var one = new TargetRules { Mode = (RuleMode)set.ModeOf(group, name, instance.Api) };
-            one.Rules.AddRange(set.About(group, name, instance.Api).Select(rule => made.GetValueOrDefault(rule) ?? (made[rule] = ToProto(rule))));
+            var (mode, rules) = HordeRules.About(set, new(group, instance.ToString()), peers);
+            var one = new TargetRules { Mode = (RuleMode)mode };
+            one.Rules.AddRange(rules.Select(rule => made.GetValueOrDefault(rule) ?? (made[rule] = ToProto(rule))));
             if ((bytes += one.CalculateSize()) > LocalHosting.MaxAnswerBytes)
                 return null;
             all.Add(one);

@@ -11,6 +11,12 @@ public sealed record RulesInForce(SignedRules? Source, bool IsMissing, string? N
     /// <summary>Nobody said anything.</summary>
     public static RulesInForce None { get; } = new(null, false, null);
 
+    /// <summary>By horde; null until the node has read its hordes.</summary>
+    public ILookup<string, PeerAccess>? Peers { get; init; }
+
+    /// <summary>What the peers of a horde may call.</summary>
+    public IEnumerable<PeerAccess> PeersOf(string horde) => Peers?[horde] ?? [];
+
     /// <summary>What holds.</summary>
     public RuleSet Set => Source?.Rules ?? RuleSet.Empty;
 

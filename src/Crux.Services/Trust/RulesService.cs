@@ -1,4 +1,5 @@
 using Crux.Protos;
+using Crux.Services.Hordes;
 using Crux.Services.Operator;
 using Grpc.Core;
 using Microsoft.Extensions.Hosting;
@@ -16,13 +17,15 @@ internal sealed class RulesService(RuleBoard board, CallLog log, IGroupView view
         if (request.Targets.Count is 0 or > RuleShape.MaxTargets)
             throw RpcFault.Invalid($"Name the services that you serve: from 1 to {RuleShape.MaxTargets}.");
         var targets = new List<(string Group, InstanceName Instance)>();
+        var horde = CallerHorde.Of(context);
         foreach (var target in request.Targets)
         {
             if (!RuleShape.TryRead(target, view.Current.Group, out var instance, out var group, out var problem))
                 throw RpcFault.Invalid(problem);
             // What it expects is proposed to the operator as a rule: only whoever may be that service speaks for it.
-            if (names.FindProblem(context, instance.ToString()) is { } foreign)
+            if (names.FindProblem(context, HordeNames.Qualify(horde, instance.ToString())) is { } foreign)
                 throw RpcFault.Denied(foreign);
+            group = horde.Length > 0 ? horde : group;
             targets.Add((group, instance));
             if (target.Expects.Count > 0)
                 log.Expect(new(group, instance.ToString()), [.. target.Expects]);
@@ -35,9 +38,9 @@ internal sealed class RulesService(RuleBoard board, CallLog log, IGroupView view
             {
                 if (rules.IsBlind)
                     continue;
-                var concerning = RuleShape.ToProto(rules.Set, targets)
+                var concerning = RuleShape.ToProto(rules.Set, targets, horde.Length > 0 ? rules.PeersOf(horde) : null)
                     ?? throw RpcFault.Exhausted($"The rules about these {targets.Count} services are more than one answer may be: serve them in several processes, or have fewer rules about '*'.");
-                var reply = new WatchRulesReply { Group = view.Current.Group, Targets = { concerning } };
+                var reply = new WatchRulesReply { Group = horde.Length > 0 ? horde : view.Current.Group, Targets = { concerning } };
                 // A change elsewhere is no news here, and its number alone is not worth a message.
                 var news = Fingerprint.Of(reply);
                 if (news == told)
@@ -63,8 +66,10 @@ internal sealed class RulesService(RuleBoard board, CallLog log, IGroupView view
             if (!RuleShape.TryRead(call, out var caller, out var target))
                 throw RpcFault.Invalid("A call needs a caller and a target.");
             // Once for each service: the answer may have to be read from /proc.
-            if (mine.Add(target.Name) && names.FindProblem(context, target.Name) is { } foreign)
+            if (mine.Add(target.Name) && names.FindProblem(context, CallerHorde.Qualify(context, target.Name)) is { } foreign)
                 throw RpcFault.Denied(foreign);
+            if (CallerHorde.Of(context) is { Length: > 0 } horde)
+                target = target with { Group = horde };
             var path = RuleShape.PathOf(call);
             var isNew = table.Add(caller, target, path, call.Denied, call.Passed, call.Count);
             if (isNew && !call.Passed)

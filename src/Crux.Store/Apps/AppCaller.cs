@@ -1,4 +1,5 @@
 using Crux.Services;
+using Crux.Services.Hordes;
 using Crux.Services.Trust;
 using Grpc.Core;
 
@@ -14,11 +15,12 @@ internal sealed record AppCaller(string Name)
     {
         if (!NameRules.Holds(name))
             throw new RpcException(new Status(StatusCode.InvalidArgument, $"An application's name needs {NameRules.InWords}."));
+        name = CallerHorde.Qualify(context, name);
         return names.FindProblem(context, name) is { } problem ? throw new RpcException(new Status(StatusCode.PermissionDenied, problem)) : new AppCaller(name);
     }
 
     /// <summary>Says so if an operator has revoked this name on this node for good; otherwise null.</summary>
-    public string? FindBan(RulesInForce rules, NodeId node) => rules.Set.Bans.Any(ban => ban is { IsForGood: true, To: "" } && ban.Node == node && (ban.Service == Name || ban.Service == App))
+    public string? FindBan(RulesInForce rules, NodeId node) => rules.Set.Bans.Any(ban => ban is { IsForGood: true, To: "" } && ban.Node == node && (ban.Service == Name || ban.Service == App || ban.Service == HordeNames.LocalOf(Name)))
         ? $"{Name} is revoked on this node. See 'crux trust rules'."
         : null;
 }

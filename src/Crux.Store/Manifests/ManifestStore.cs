@@ -18,7 +18,7 @@ internal sealed class ManifestStore(NodeContext node, IGroupInfo info, KeyHolder
         if (!Manifest.TryRead(change.Document.Memory, out var manifest))
             throw Refused("it is malformed");
         var app = manifest.App;
-        if (manifest.FindProblem(app, node.Facts.FlockId, node.Operators.RoleOf) is { } problem)
+        if (manifest.FindProblem(app, node.Facts.FlockId, await node.Operators.RolesAboutAsync(app, cancellationToken)) is { } problem)
             throw Refused($"{problem}. See 'crux operator list'");
         var (history, secrets) = await ListAsync(app, cancellationToken);
         var (raw, historyKey) = (manifest.Raw.ToArray(), $"{ManifestKeys.HistoryOf(app)}{manifest.Version:D10}");

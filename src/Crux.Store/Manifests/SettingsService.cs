@@ -70,7 +70,7 @@ internal sealed class SettingsService(ManifestSystem system, NodeContext node, I
     {
         if (document.Length == 0)
             return new FollowReply { Values = new() };
-        if ((Manifest.TryRead(document, out var manifest) ? manifest.FindProblem(app, node.Facts.FlockId, node.Operators.RoleOf) : "it is malformed") is { } problem)
+        if ((Manifest.TryRead(document, out var manifest) ? manifest.FindProblem(app, node.Facts.FlockId, await node.Operators.RolesAboutAsync(app, cancellationToken)) : "it is malformed") is { } problem)
             return new FollowReply { Problem = $"The manifest of {app} is not used, because {problem}. See 'crux manifest history {app}'." };
         // Without an identity map anybody in the socket's group can claim the name of an application that is placed here.
         if (manifest!.Secrets.Count > 0 && !isInstanceOrOwner && !manifest.Allows(node.Facts.Id))

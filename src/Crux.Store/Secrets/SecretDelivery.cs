@@ -58,7 +58,7 @@ internal sealed class SecretDelivery(NodeContext node, IGroupInfo info, Manifest
 
     private async Task<bool> IsAllowedAsync(NodeId asker, string app, CancellationToken cancellationToken) =>
         await info.GetAsync(ManifestKeys.Current + app, cancellationToken) is { } entry && Manifest.TryRead(entry.Value, out var manifest)
-        && manifest.Allows(asker) && manifest.FindProblem(app, node.Facts.FlockId, node.Operators.RoleOf) is null;
+        && manifest.Allows(asker) && manifest.FindProblem(app, node.Facts.FlockId, await node.Operators.RolesAboutAsync(app, cancellationToken)) is null;
 
     private Dictionary<string, Task<Dictionary<string, string>>> Begin(string app, List<string> references, bool isAllowed)
     {

@@ -32,7 +32,9 @@ internal sealed class SimulatedFlock
         Proctor = new ProctorMachine(1, new Intent(), Signatures, Now, UnixMsOf);
     }
 
-    public static Signatures Signatures { get; } = new(FlockId, signer => signer == Signer ? OperatorRole.Root : OperatorRole.None);
+    public static Signatures Signatures { get; } = new(FlockId, RoleOf);
+
+    public static Signatures SignaturesOn(SimulatedNode node) => new(FlockId, RoleOf) { Self = node.Id };
 
     /// <summary>While false, proctor's last write is delayed, and its later ones are lost.</summary>
     public bool IsStoreUp { get; set; } = true;
@@ -134,7 +136,7 @@ internal sealed class SimulatedFlock
             {
                 var node = Nodes.Single(node => node.Id == id);
                 if (delivers?.Invoke(node) ?? true)
-                    node.Dean.Share = (node.Dean.Share ?? new DeanShare(new StoredShare(), [])).Take(share, Signatures) ?? throw new InvalidOperationException("A dean refused a current share.");
+                    node.Dean.Share = (node.Dean.Share ?? new DeanShare(new StoredShare(), [])).Take(share, SignaturesOn(node)) ?? throw new InvalidOperationException("A dean refused a current share.");
                 else
                     Proctor.Disconnected(id, Now);
             }
@@ -146,7 +148,9 @@ internal sealed class SimulatedFlock
 
     private static long UnixMsOf(Instant now) => now.Ticks / TimeSpan.TicksPerMillisecond;
 
-    private static byte[] Sign(string kind, IMessage body, OperatorKey? key)
+    private static OperatorRole RoleOf(Id128 signer) => signer == Signer ? OperatorRole.Root : OperatorRole.None;
+
+    public static byte[] Sign(string kind, IMessage body, OperatorKey? key)
     {
         lock (KeyGate)
             return SignedDocument.Sign(key ?? Key, kind, FlockId, body.ToByteArray());

@@ -59,6 +59,26 @@ public sealed class MixedReleaseTests
         await flock.WhenServingAsync(4);
     }
 
+    [Fact, Trait("Length", "Long")]
+    public async Task A_released_daemon_refuses_the_key_of_a_horde_and_every_command_that_names_one()
+    {
+        await using var flock = await RunningFlock.CreateAsync(2);
+        var old = flock.Nodes[1];
+        old.Program = Path.Combine(await BuildReleaseAsync(flock), "fulcrum");
+        RunningFlock.Start(flock.Asked);
+        await flock.Flock.WhenWholeAsync([flock.Asked], RunningFlock.Limit, Cancel);
+        RunningFlock.Start(old);
+        await flock.Flock.WhenWholeAsync(flock.Nodes, RunningFlock.Limit, Cancel);
+        await flock.CruxAsync("flock", "seal", "--expect", "2");
+        await flock.UntilAsync(["lists"], _ => true);
+        var shell = new OperatorShell(flock, flock.Asked, flock.Flock.Lab.Directory.FullName);
+        await shell.RunAsync("crux horde create shop --nodes all; crux horde operator add ada --role admin --horde shop");
+        var id = Convert.ToHexStringLower((await old.InsistAsync(node => node.StatusAsync(), Cancel)).Node.NodeId.Span);
+
+        Assert.Contains("does not accept this operator key", await shell.RunAsync($"crux services --host {old.Host.Address} --node-id {id} --operator-key ada.operator", 5));
+        Assert.Contains("version differs", await shell.RunAsync($"crux services --socket {old.Socket} --horde shop", 5));
+    }
+
     private static async Task StopAsync(FulcrumHost node)
     {
         node.Process.Signal(LabSignal.Terminate);

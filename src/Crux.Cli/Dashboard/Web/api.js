@@ -1,7 +1,10 @@
 // Every request of the page goes through send().
 
+/** The horde that this tab shows; empty for the whole flock. */
+export const chosenHorde = () => sessionStorage.getItem('horde') ?? '';
+
 async function send(path, query = {}, { secret = localStorage.getItem('session'), ...options } = {}) {
-  const response = await fetch(`/api/${path}?${new URLSearchParams(query)}`, { ...options, headers: { Authorization: `Bearer ${secret}` } }).catch(() => {
+  const response = await fetch(`/api/${path}?${new URLSearchParams({ ...query, horde: chosenHorde() })}`, { ...options, headers: { Authorization: `Bearer ${secret}` } }).catch(() => {
     throw new Error("'crux dashboard' does not answer. Start it again, and open its new link.");
   });
   if (response.ok) return response;

@@ -1,4 +1,4 @@
-import { signIn } from './api.js';
+import { chosenHorde, signIn } from './api.js';
 import { callsPage } from './calls.js';
 import { h, patch } from './dom.js';
 import { eventsPage } from './events.js';
@@ -32,11 +32,13 @@ function redraw() {
 function draw() {
   isDrawPending = false;
   const { data: status, error } = shell.watch('status');
+  const hordes = shell.watch('hordes', {}, 30000).data;
   const theme = document.documentElement.dataset.theme = localStorage.getItem('theme') ?? 'Auto';
   document.title = `${name || section.title} · ${status?.flockId ?? 'Crux'}`;
   patch(document.getElementById('app'), [
     h('aside',
       h('div.brand', h('img', { src: 'icon.svg', alt: '' }), h('div', h('strong', 'Crux'), h('small', status?.flockId))),
+      hordeSwitch(hordes),
       h('nav', { 'aria-label': 'Pages' }, sections.map((it, index) =>
         h('a', { href: `#/${it.path}`, 'aria-current': it === section && 'page', 'aria-keyshortcuts': index + 1 },
           h('svg', { viewBox: '0 0 16 16', 'aria-hidden': 'true' }, h('path', { d: it.icon })), it.title, h('kbd', { 'aria-hidden': 'true' }, index + 1)))),
@@ -50,8 +52,20 @@ function draw() {
         error ? badge('Not connected', 'bad') : status && badge(`Live through ${status.node.name}`, 'good')),
       h('div.stack', { role: 'alert' }, banner(status, error)),
       h('div.stack', { key: location.hash, class: error ? 'stale' : '' },
-        error?.status !== 401 && visit.draw(() => (name ? section.detail : section.page)(visit, { name, status })))),
+        error?.status !== 401 && visit.draw(() => (name ? section.detail : section.page)(visit, { name, status, horde: hordes?.fixed || chosenHorde() })))),
   ]);
+}
+
+function hordeSwitch(hordes) {
+  const chosen = hordes?.fixed || chosenHorde();
+  const names = [...new Set([...hordes?.fixed ? [] : ['', ...hordes?.names ?? []], chosen])];
+  const onchange = event => {
+    sessionStorage.setItem('horde', event.target.value);
+    history.replaceState(null, '', `#/${section.path}`);
+    navigate();
+  };
+  return names.some(Boolean) && h('select', { 'aria-label': 'Horde', onchange },
+    names.map(it => h('option', { key: it, value: it, selected: it === chosen }, it ? `Horde ${it}` : 'Whole flock')));
 }
 
 function banner(status, error) {
@@ -86,7 +100,7 @@ document.addEventListener('visibilitychange', () => {
 
 addEventListener('keydown', event => {
   if (event.ctrlKey || event.metaKey || event.altKey) return;
-  if (event.target.matches('input, textarea')) {
+  if (event.target.matches('input, textarea, select')) {
     if (event.key === 'Escape') event.target.blur();
   } else if (sections[event.key - 1]) {
     location.hash = `#/${sections[event.key - 1].path}`;

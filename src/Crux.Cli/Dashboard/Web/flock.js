@@ -6,12 +6,12 @@ import { conditionOf, instanceTable, servicesOf } from './services.js';
 
 const keeperAwayMs = 3000, maxServiceWarnings = 5, maxSurveyedNodes = 500;
 
-export function flockPage(visit, { status }) {
+export function flockPage(visit, { status, horde }) {
   const members = visit.watch('members', {}, 3000);
   const { data: overview, error } = visit.watch('overview');
   const services = overview && !overview.state.unavailable ? servicesOf(overview) : null;
   const troubled = services?.filter(service => ['down', 'degraded', 'stalled', 'failed'].includes(conditionOf(service))) ?? [];
-  const lost = visit.watch('lost', {}, 3000).data;
+  const lost = horde ? [] : visit.watch('lost', {}, 3000).data;
   const absent = [status?.membersUnreachable && `${number(status.membersUnreachable)} unreachable`, lost?.length && `${number(lost.length)} lost in the last hour`].filter(Boolean);
   const failing = overview?.nodes.reduce((sum, node) => sum + node.troubled, 0);
   return [
@@ -25,7 +25,7 @@ export function flockPage(visit, { status }) {
         status?.leaderName && (status.leaderFenced ? `term ${status.token.term}, for ${duration(status.leaderFor.seconds * 1000)}` : 'provisional'))),
     status && warnings(visit, status, troubled),
     nodeMap(visit, members, lost, overview, status?.leaderName),
-    h('div.columns', members.data?.length <= maxSurveyedNodes && recentEvents(visit, { limit: 5 }), keepers(visit)),
+    h('div.columns', members.data?.length <= maxSurveyedNodes && recentEvents(visit, { limit: 5 }), !horde && keepers(visit)),
   ];
 }
 

@@ -33,7 +33,10 @@ export function listPage(visit, { name }) {
       card('What would change', null, h('div', { role: 'status' },
         !plan ? empty('Edit the list, then choose Plan or press Ctrl+Enter. Planning changes nothing.')
           : plan.error ? h('pre.notice.bad', plan.error.message)
-            : loaded(plan, ({ services }) => [services.map(change), empty(services.length ? `To carry this out, download the list and run 'crux apply ${name}.khan'.` : 'Nothing would change.')]))));
+            : loaded(plan, ({ services, admission }) => [
+              admission?.violations.map(it => notice(`The horde ${it.denied ? 'denies this' : 'warns'}: ${it.text}.`, it.denied ? 'bad' : 'warn')),
+              services.map(change),
+              empty(services.length ? `To carry this out, download the list and run 'crux apply ${name}.khan'.` : 'Nothing would change.')]))));
   });
 }
 

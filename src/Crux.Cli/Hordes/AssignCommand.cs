@@ -1,0 +1,63 @@
+using System.CommandLine;
+using Crux.Cli.Text;
+using Crux.Placement.Hordes;
+
+namespace Crux.Cli.Hordes;
+
+/// <summary><c>crux node assign</c>: the attributes that decide which hordes a node is in.</summary>
+internal static class AssignCommand
+{
+    public static Command Create(Terminal terminal, GlobalOptions options)
+    {
+        var words = new Argument<string[]>("NODE... KEY=VALUE...") { Description = "Without any, it lists what is assigned", Arity = ArgumentArity.ZeroOrMore };
+        var unset = new Option<string[]>("--unset") { Description = "Remove these attributes", HelpName = "KEY,..." };
+        var clear = new Option<bool>("--clear") { Description = "Remove all assigned attributes" };
+        var command = new TaughtCommand("assign", "Signs attributes of nodes. Only these decide which hordes a node is in.")
+        {
+            Arguments = { words },
+            Options = { unset, clear, options.Believe },
+            Examples = [("crux node assign n1 n2 pool=web", "also signs their names and racks"), ("crux node assign n2 --unset pool", "its instances of that horde move"), ("crux node assign", "list")],
+        };
+        return HordeClient.Attach(command, terminal, options, async client =>
+        {
+            var parsed = client.Run.Parsed;
+            var (isPair, removed, clears) = ((parsed.GetValue(words) ?? []).ToLookup(word => word.Contains('=', StringComparison.Ordinal)), HordeClient.Split(parsed.GetValue(unset)), parsed.GetValue(clear));
+            if (isPair.Count + removed.Length == 0 && !clears)
+                Show(client.Run, client.Book.Nodes.Values.Select(it => it.Record.Node));
+            else if (!isPair.Contains(false) || (clears && isPair.Contains(true)))
+                throw new Failure(ExitCode.Usage, "Name nodes, and then either attributes or --clear: crux node assign n1 n2 pool=web");
+            else if (parsed.GetValue(options.OperatorKey) is null)
+                throw new Failure(ExitCode.Usage, $"This needs an operator key: name it with --operator-key FILE or {GlobalOptions.OperatorKeyVariable}.");
+            else
+                Show(client.Run, await AssignAsync(client, [.. isPair[false]], [.. isPair[true].Select(word => word.Split('=', 2))], clears ? null : removed));
+        });
+    }
+
+    /// <param name="removed">Null for all.</param>
+    private static async Task<List<AssignedAttributes>> AssignAsync(HordeClient client, string[] nodes, string[][] pairs, string[]? removed)
+    {
+        var members = (await client.Node.Operator.ListMembersAsync(new(), client.Options)).Members;
+        var records = new List<HordeRecord>();
+        foreach (var id in (await NodeNames.FindAsync(client.Node, nodes, client.Options.CancellationToken)).Distinct().Select(id => id.ToString()))
+        {
+            records.Add(removed is not null && client.Book.Nodes.TryGetValue(id, out var stored) ? await client.EditAsync(stored) : new() { Node = new() { NodeId = id }, Delete = removed is null });
+            var values = records[^1].Node.Values;
+            // Only the first time, so that a node can't change them later.
+            if (removed is not null && !client.Book.Nodes.ContainsKey(id) && members.FirstOrDefault(it => Words.Hex(it.NodeId) == id) is { } member)
+                values.Add(new[] { ("name", member.Name), ("rack", member.Rack) }.Where(it => it.Item2.Length > 0).ToDictionary());
+            Array.ForEach(removed ?? [], key => values.Remove(key));
+            Array.ForEach(pairs, pair => values[pair[0]] = pair[1]);
+        }
+        foreach (var record in records.ConvertAll(HordeClient.Check))
+            await client.ChangeAsync(record);
+        return records.ConvertAll(record => record.Node);
+    }
+
+    private static void Show(CommandRun run, IEnumerable<AssignedAttributes> nodes)
+    {
+        var rows = nodes.OrderBy(it => it.Values.GetValueOrDefault("name", ""), NaturalOrder.Instance).Select(it => new AssignedJson.Node(it.NodeId, it.Values)).ToList();
+        var table = new TextTable("NODE", "ASSIGNED");
+        rows.ForEach(row => table.Add(row.Id, string.Join(' ', row.Attributes.Select(it => $"{it.Key}={it.Value}").DefaultIfEmpty("-"))));
+        run.Answer(() => new AssignedJson(rows), rows.Count > 0 ? table.Write : screen => screen.Out.WriteLine("No attribute is assigned. See 'crux node assign --help'."));
+    }
+}

@@ -1,0 +1,7 @@
+namespace Crux.Cli.Hordes;
+
+/// <summary>The answer of <c>crux node assign</c>.</summary>
+internal sealed record AssignedJson(IReadOnlyList<AssignedJson.Node> Nodes)
+{
+    internal sealed record Node(string Id, IReadOnlyDictionary<string, string> Attributes);
+}

@@ -1,0 +1,4 @@
+namespace Crux.Cli.Hordes;
+
+/// <summary>The answer of <c>crux horde show</c>.</summary>
+internal sealed record HordeShownJson(HordeJson Horde, IReadOnlyList<string> Nodes, VerdictJson? Admission);

@@ -1,0 +1,29 @@
+using Crux.Khan.Model;
+using Crux.Khan.Planning;
+using Crux.Placement.Hordes;
+using Crux.Placement.Lists;
+using Crux.Placement.Rollouts;
+
+namespace Crux.Placement.Proctor;
+
+/// <summary>What a horde's rules and its quota say of a changed list.</summary>
+internal static class AdmissionPreview
+{
+    /// <param name="list">Null for the horde as it is.</param>
+    /// <returns>Null if there is no such horde.</returns>
+    public static AdmissionVerdict? Judge(Catalog catalog, string horde, AppliedList? list, PlanInput input)
+    {
+        var intent = catalog.Intent;
+        if (intent.Hordes.SettingsOf(horde) is not { } settings)
+            return null;
+        // A list counts from the moment at which it is stored, and a job also between its runs.
+        var before = catalog.Services.Values.Where(it => it.Requested.Horde == horde).Select(it => it.HasRequest ? it.Requested : it.Effective ?? it.Requested).ToList();
+        var judged = list is null ? before : [.. intent.Bound(list)];
+        var verdict = AdmissionRules.Judge(settings, DemandOf(before), DemandOf(judged.UnionBy(before.Where(service => service.List != list?.Name), service => service.Name)));
+        verdict.Violations.AddRange(judged.SelectMany(service => AdmissionRules.Check(service, intent, catalog.Signatures)));
+        return verdict;
+
+        Resources DemandOf(IEnumerable<ListedService> services) => Planner.Plan(input with { Services = [.. services.Select(service => intent.Hordes.Map.Confine(service.Statement))] })
+            .Aggregate(default(Resources), (sum, plan) => sum.Plus(plan.Service.Program, plan.Wanted));
+    }
+}

@@ -1,0 +1,132 @@
+using Crux.Cli.Hordes;
+using Crux.Machines.Flock.Authority;
+using Crux.Placement.Hordes;
+
+namespace Crux.Cli.Tests.Hordes;
+
+public sealed class HordeCommandTests(HordeFlock flock) : IClassFixture<HordeFlock>
+{
+    private string Believe => $"--believe {OperatorRoster.KeyOf(flock.Flock.Key.PublicKey)}";
+
+    [Theory]
+    [InlineData("create Shop --nodes all", "lower-case", ExitCode.Usage)]
+    [InlineData("create a--b --nodes all", "single dashes", ExitCode.Usage)]
+    [InlineData("create mill --nodes all", "flock's own group", ExitCode.Refused)]
+    [InlineData("create a --nodes pool=\"x\"", "Write '=='", ExitCode.Usage)]
+    [InlineData("create a --nodes edge", "label(edge)", ExitCode.Usage)]
+    [InlineData("create a --nodes nodes(db1)", "can't depend on a service", ExitCode.Usage)]
+    [InlineData("create a --nodes all --memory 12", "with a unit", ExitCode.Usage)]
+    [InlineData("create a --nodes all --cpu many", "number of cores", ExitCode.Usage)]
+    [InlineData("create a --nodes all --deny docker", "containers", ExitCode.Usage)]
+    [InlineData("set nowhere --cpu 1", "no horde 'nowhere'", ExitCode.No)]
+    [InlineData("show nowhere", "no horde 'nowhere'", ExitCode.Refused)]
+    [InlineData("delete nowhere", "no horde 'nowhere'", ExitCode.Refused)]
+    [InlineData("list --horde a", "whole flock", ExitCode.Usage)]
+    [InlineData("peer list", "--horde", ExitCode.Usage)]
+    public Task Bad_input_is_explained(string line, string part, int code) => RunAsync($"horde {line}", part, code);
+
+    [Fact]
+    public async Task Only_an_operators_attribute_brings_a_node_into_a_horde()
+    {
+        await RunAsync("node set pool=gold");
+        await RunAsync("horde create gold --nodes pool==\"gold\"", "No node matches");
+        await RunAsync("node assign n1 pool=gold", "name=n1 pool=gold");
+        await RunAsync("horde show gold --json", "\"nodes\":[\"n1\"]");
+        await RunAsync("node assign n1 --unset pool");
+        await RunAsync("horde show gold", "No node matches");
+    }
+
+    [Fact]
+    public async Task Plan_names_the_missing_headroom_and_concurrent_lists_never_exceed_the_quota()
+    {
+        await RunAsync("horde create small --nodes label(none) --cpu 2.5");
+        var lists = Enumerable.Range(1, 6).Select(n => flock.Write($"q{n}.khan", $"run web{n} x2 {{\n exec \"/bin/true\"\n cpu 0.5\n}}")).ToList();
+        await RunAsync($"plan {lists[0]} --horde small", "The horde admits", ExitCode.No);
+
+        var applied = await Task.WhenAll(lists.Select(list => Transcript.OfAsync("apply", list, "--horde", "small", "--socket", flock.Flock[1].SocketPath, "--operator-key", flock.Flock.KeyPath, "--timeout", "90s")));
+
+        Assert.Equal((2, 4), (applied.Count(it => it.Code == ExitCode.Ok), applied.Count(it => it.Error.Contains("cpu would be 3, which is 0.5 above the quota"))));
+        var refused = lists[Array.FindIndex(applied, it => it.Code != ExitCode.Ok)];
+        Assert.Matches("cpu +2.5 +2 -> 3 +-0.5", (await RunAsync($"plan {refused} --horde small", "The horde denies", ExitCode.No)).Out);
+        await RunAsync("horde set small --warn over-quota");
+        await RunAsync($"apply {refused} --horde small", "warns: cpu would be 3");
+    }
+
+    [Fact]
+    public async Task Each_role_does_its_part_and_the_audit_has_all_of_it()
+    {
+        await RunAsync("horde create shop --nodes label(none)");
+        var admin = await flock.GrantAsync("ada", "admin", "--horde shop") + " --horde shop";
+        var (ci, deployer) = (await flock.GrantAsync("ci", "publish", admin) + " --horde shop", await flock.GrantAsync("dan", "deploy", admin) + " --horde shop");
+        var viewer = await flock.GrantAsync("vic", "view", "--all-hordes") + " --horde shop";
+        var (program, list) = (flock.Write("web.sh", "#!/bin/sh\n"), flock.Write("front.khan", "run web1"));
+
+        await RunAsync($"publish {program} --as web1_1 {ci}", "Published web1_1");
+        await RunAsync($"ps {ci}", "needs the role view", ExitCode.Refused);
+        await RunAsync($"apply {list} {ci}", "needs the role deploy", ExitCode.Refused);
+        await RunAsync($"apply {list} --horde shop --operator-key {flock.At("ci.operator")}", "The list is refused", ExitCode.Refused);
+        await RunAsync($"publish {program} --as web1_2 {viewer}", "needs the role publish", ExitCode.Refused);
+        await RunAsync($"apply {list} {deployer} {Believe}", "Applied the list 'front'");
+        await flock.Root.RunAsync($"secret set web1 password {deployer}", input: "horse");
+        await RunAsync("manifest set web1 mode=blue --horde shop", "version 2");
+        await RunAsync($"manifest history web1 {viewer}", "by dan");
+        await RunAsync("manifest get web1", "has no manifest", ExitCode.No);
+        Assert.Matches("\nfront +\\d+ +dan +web1_1", (await RunAsync($"lists {viewer}")).Out);
+        foreach (var line in new[] { "ps", "muster", "services", "events", "top", "calls", "jobs", "volume ls", "files ls", "manifest list", "update status", "horde show", "horde operator list" })
+            Assert.DoesNotContain("shop--", (await RunAsync($"{line} {viewer}")).Out);
+        await RunAsync($"horde operator add dan --role admin {admin}", "role trust", ExitCode.Refused);
+        await RunAsync($"horde set shop --cpu 99 --operator-key {flock.At("ada.operator")} {Believe}", "role trust", ExitCode.Refused);
+
+        await RunAsync("horde set shop --publishers ci");
+        await RunAsync($"publish {program} --as web1_2 {deployer}");
+        await RunAsync($"update web1 {deployer}", "'web1' runs a program that was not published by ci", ExitCode.Refused);
+        await RunAsync($"update web1 --to web1_1 {deployer}");
+        Assert.Matches("(?s)root +add operator ada.*ada +add operator ci.*ci +publish web1_1.*dan +apply front.*dan +secret set web1", (await RunAsync($"audit {viewer}")).Out);
+
+        // What an admin gave ends with the admin.
+        await RunAsync("horde operator remove ada --horde shop");
+        await RunAsync($"ps {deployer}", "does not accept this operator key", ExitCode.Refused);
+        await RunAsync("horde delete shop", "the list 'front', which runs web1", ExitCode.Refused);
+        await RunAsync("delete front --horde shop");
+        await RunAsync("horde delete shop");
+        await RunAsync("horde create shop --nodes all");
+        await RunAsync("manifest list --horde shop", "No manifests");
+        await RunAsync("muster --horde shop", "Nothing is published");
+        await RunAsync("audit", "delete the horde");
+    }
+
+    [Fact]
+    public async Task An_invitation_works_once_and_expires_and_opens_only_what_is_exported()
+    {
+        await Task.WhenAll("east west north".Split(' ').Select(horde => RunAsync($"horde create {horde} --nodes all")));
+        await RunAsync($"horde peer invite west --expires 1ms --out {flock.At("old")} --horde east");
+        await RunAsync($"horde peer accept east {flock.At("old")} --horde west", "expired", ExitCode.Refused);
+        var extended = InvitationFile.Format(new(InvitationFile.Parse(File.ReadAllText(flock.At("old")))) { ExpiresUnixMs = long.MaxValue });
+        await flock.Root.RunAsync("horde peer accept east - --horde west", "expired", ExitCode.Refused, extended);
+        await RunAsync("trust why west/web1 east/db1", code: ExitCode.No);
+
+        await RunAsync($"horde peer invite west --export db1 --out {flock.At("new")} --horde east");
+        await flock.Root.RunAsync("horde peer accept east - --horde west", "is now the peer", input: "\uFEFF " + File.ReadAllText(flock.At("new")).Insert(70, "\r\n"));
+        await RunAsync($"horde peer accept east {flock.At("new")} --horde north", "works only once", ExitCode.Refused);
+        Assert.Matches("east +connected +tests/mill +east +none +db1", (await RunAsync("horde peer list --horde west")).Out);
+        await RunAsync("trust why west/web1 east/db1");
+        await RunAsync("trust why west/web1 east/vault1", code: ExitCode.No);
+        await RunAsync("horde delete east", "the peer 'west'", ExitCode.Refused);
+
+        await RunAsync("horde peer remove east --horde west");
+        await RunAsync("horde peer list --horde east", "ended");
+        await RunAsync("trust why west/web1 east/db1", code: ExitCode.No);
+    }
+
+    [Fact]
+    public void A_damaged_invitation_is_never_read_as_another()
+    {
+        var (invitation, random) = (new Invitation { Inviter = new() { Horde = "east", Nodes = { new PeerNode { Address = "127.0.0.1:23123" } } }, ExpiresUnixMs = 7 }, new Random(1));
+        var text = InvitationFile.Format(invitation);
+        Assert.Equal(invitation, InvitationFile.Parse(text));
+        foreach (var at in Enumerable.Range(0, 2_000).Select(_ => random.Next(text.Length)))
+            Assert.Equal(invitation, InvitationFile.Parse(text[..at] + (char)random.Next(128) + text[Math.Min(text.Length, at + random.Next(6))..]) ?? invitation);
+    }
+
+    private Task<Transcript> RunAsync(string line, string part = "", int code = ExitCode.Ok) => flock.Root.RunAsync(line, part, code);
+}
