@@ -43,6 +43,7 @@ Bench[] benches =
     PlacementContest.Bench,
     UpdateContest.Bench,
     ProgramsContest.Bench,
+    HordesBench.Bench,
     StoreContest.Bench,
     PasticheBench.Bench,
     BegatContest.Bench,
