@@ -49,6 +49,9 @@ public sealed class FederationTests
         await AnswersAsync(caller, remote);
         Assert.Single((await west.InsistAsync(node => node.MembersAsync(), Cancel)).Members);
 
+        await Eventually.HoldsAsync(PeeredFlocks.Limit, async () =>
+            await flocks.CruxAsync(west, "info get crux/placement/hordes/v1/contacts/shop/east") is var known && known.Contains($"{east.Host.Address}:") && !known.Contains($"{leader.Host.Address}:") ? null : known, Cancel);
+
         Assert.False(stream.HasExited);
         await flocks.CruxAsync(west, "horde peer remove east --horde shop");
         Assert.Equal(0, await stream.WaitForExitAsync(PeeredFlocks.Limit, Cancel));

@@ -22,6 +22,7 @@ public sealed class HordeTests
           uses page1 as 127.0.0.1:9001
           uses "crux://bank/page1" as 127.0.0.1:9002
           uses galumph2 as 127.0.0.1:9003
+          uses "crux://lab/galumph2" as 127.0.0.1:9004
           file "pages" from "pages.in"
           on change ignore
           volume data
@@ -112,6 +113,8 @@ public sealed class HordeTests
         const string Script = "curl -s 127.0.0.1:9001; curl -s 127.0.0.1:9002 || echo refused; curl -si --http2-prior-knowledge 127.0.0.1:9003 | head -n 1; cat pages; dig +short -p 8600 @127.0.0.1 page1.bank.crux";
         Assert.Matches(@"^page1_0 apples\srefused\sHTTP/2 404\s+10.77.0.1:\d+\s10.77.0.2\s$", await shell.RunAsync($"{dan}crux exec probe1 -- sh -c '{Script}'"));
         Assert.Contains("no operator", await shell.RunAsync("crux exec bank--page1 --operator-key dan.operator -- true", 5));
+        const string Quit = "head -c 5 /dev/zero | curl -si --http2-prior-knowledge -H content-type:application/grpc --data-binary @- 127.0.0.1:9004/crux.v1.Lifecycle/Quit || true";
+        Assert.Contains("grpc-status: 7", await shell.UntilAsync($"crux exec probe1 --horde shop -- sh -c '{Quit}' | grep -a grpc-status"));
         await shell.RunAsync("crux trust allow shop/probe1 bank/page1");
         Assert.Contains("gold", await shell.UntilAsync("crux exec probe1 --horde shop -- curl -s 127.0.0.1:9002"));
     }
