@@ -16,54 +16,59 @@ internal static class VolumeCommand
         var list = new TaughtCommand("ls", "Lists the volumes, each with its node.") { Examples = [("crux volume ls", "also those that no list uses any more")] };
         list.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
         {
-            var volumes = await ListAsync(client, stop);
+            var volumes = (await ReadAsync(client, stop)).Volumes.OrderBy(volume => volume.Id, NaturalOrder.Instance).ToList();
             client.Run.Answer(() => JsonOf(volumes), screen => Write(screen, volumes));
             return ExitCode.Ok;
         }));
         var id = UnsetVariable.Refuse(new Argument<string>("VOLUME") { Description = "As 'crux volume ls' shows it: db1.0.data" });
         var node = new Option<string?>("--node") { Description = "Its node, if several have a volume of that name", HelpName = "NAME" };
         var lost = new Option<bool>("--lost") { Description = "Its node is gone for good: let the instance start elsewhere with an empty volume" };
+        var useOrphan = new Option<bool>("--use-orphan") { Description = "Let the instance start with an orphaned copy of the volume, which may be old" };
         var remove = new TaughtCommand("rm", "Deletes a volume that no instance uses, with all its data.")
         {
             Arguments = { id },
-            Options = { node, lost },
+            Options = { node, lost, useOrphan },
             Examples = [("crux volume rm db1.0.data", "after 'crux delete'"), ("crux volume rm db1.2.data --lost", "its machine has died")],
         };
         OperatorOrders.NeedKey(remove, options);
         remove.SetAction(PlacementClient.Action(terminal, options, (client, stop) =>
-            RemoveAsync(client, client.Run.Parsed.GetValue(id)!, client.Run.Parsed.GetValue(node), client.Run.Parsed.GetValue(lost), client.Run.Parsed.GetValue(options.OperatorKey)!, stop)));
+        {
+            var parsed = client.Run.Parsed;
+            return RemoveAsync(client, new(parsed.GetValue(id)!, parsed.GetValue(node), parsed.GetValue(lost), parsed.GetValue(useOrphan)), parsed.GetValue(options.OperatorKey)!, stop);
+        }));
         return new TaughtCommand("volume", "Lists and deletes the volumes of instances.") { Subcommands = { list, remove }, Examples = [("crux volume ls", "where the data is")] };
     }
 
-    private static async Task<int> RemoveAsync(PlacementClient client, string id, string? node, bool isLost, string keyPath, CancellationToken cancellationToken)
+    private static async Task<int> RemoveAsync(PlacementClient client, VolumeRemoval removal, string keyPath, CancellationToken cancellationToken)
     {
-        var volume = (await ListAsync(client, cancellationToken)).FindAll(it => it.Id == id && it.Node == (node ?? it.Node)) switch
-        {
-            [] => throw new Failure(ExitCode.No, $"There is no volume '{id}'{(node is null ? "" : $" on {node}")}. 'crux volume ls' lists them."),
-            [{ State: VolumeStates.InUse }] => throw new Failure(ExitCode.Refused, $"An instance uses {id}. Stop it first, by changing or deleting its list."),
-            [{ State: VolumeStates.Unknown } away] when !isLost => throw new Failure(ExitCode.Refused, $"{id} is on {away.Node}, which is away. If that node is gone for good, add --lost."),
-            [{ Path.Length: > 0 } present] when isLost => throw new Failure(ExitCode.Refused, $"{id} is not lost: {present.Node} has it. To delete its data, leave out --lost."),
-            [var one] => one,
-            var several => throw new Failure(ExitCode.Usage, $"{id} is on {string.Join(" and ", several.Select(it => it.Node))}. Choose one with --node."),
-        };
+        var (id, volume) = (removal.Id, removal.Choose((await ReadAsync(client, cancellationToken)).Volumes));
         if (volume.Path.Length > 0)
             await SignedCall.RunAsync(client, keyPath, new NodeCommand { NodeId = volume.NodeId, RemoveVolume = client.Node.Qualify(id) }, Stream.Null, _ => { }, cancellationToken);
         // Proctor would bind it again for as long as the node's last report has it.
-        for (var watch = Stopwatch.StartNew(); (await ListAsync(client, cancellationToken)).Exists(it => (it.Id, it.NodeId) == (id, volume.NodeId) && it.Path.Length > 0); await Task.Delay(LookPeriod, cancellationToken))
-        {
-            if (watch.Elapsed > ReportLimit)
-                throw new Failure(ExitCode.Timeout, $"{volume.Node} still reports {id}. See 'crux volume ls', and repeat the command.");
-        }
+        await UntilAsync(state => !state.Volumes.Any(it => (it.Id, it.NodeId) == (id, volume.NodeId) && it.Path.Length > 0), $"{volume.Node} still reports {id}. See 'crux volume ls', and repeat the command.");
         if (volume.State != VolumeStates.Orphaned)
-            await client.Calls.ReleaseVolumeAsync(new NameRequest { Name = id }, client.Options(cancellationToken));
+        {
+            var released = await client.Calls.ReleaseVolumeAsync(new NameRequest { Name = id }, client.Options(cancellationToken));
+            // 'crux volume ls' asks proctor, which learns of the write a moment later.
+            await UntilAsync(state => state.Revision >= released.Revision, $"{id} is released, but proctor has not seen that yet. See 'crux volume ls'.");
+        }
         client.Run.Answer(() => JsonOf([volume]), screen => screen.Out.WriteLine(new Cell(volume.Path.Length > 0 ? $"Deleted {id} on {volume.Node}." : $"{id} is no longer bound to {volume.Node}.").Text));
         return ExitCode.Ok;
+
+        async Task UntilAsync(Func<PlacementState, bool> holds, string otherwise)
+        {
+            for (var watch = Stopwatch.StartNew(); !holds(await ReadAsync(client, cancellationToken)); await Task.Delay(LookPeriod, cancellationToken))
+            {
+                if (watch.Elapsed > ReportLimit)
+                    throw new Failure(ExitCode.Timeout, otherwise);
+            }
+        }
     }
 
-    private static async Task<List<VolumeState>> ListAsync(PlacementClient client, CancellationToken cancellationToken)
+    private static async Task<PlacementState> ReadAsync(PlacementClient client, CancellationToken cancellationToken)
     {
         var state = await client.GetStateAsync(new StateRequest { IncludeVolumes = true }, cancellationToken);
-        return state.Unavailable.Length > 0 ? throw new Failure(ExitCode.Refused, state.Unavailable) : [.. state.Volumes.OrderBy(volume => volume.Id, NaturalOrder.Instance)];
+        return state.Unavailable.Length > 0 ? throw new Failure(ExitCode.Refused, state.Unavailable) : state;
     }
 
     private static VolumesJson JsonOf(List<VolumeState> volumes) => new(volumes.ConvertAll(it => new VolumesJson.Volume(it.Id, it.Node, it.State, it.Path)));

@@ -1,0 +1,34 @@
+using Crux.Placement;
+using Crux.Placement.Volumes;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>The arguments of <c>crux volume rm</c>, and which volume they mean.</summary>
+internal sealed record VolumeRemoval(string Id, string? Node = null, bool IsLost = false, bool UsesOrphan = false)
+{
+    /// <exception cref="Failure">They don't name one volume that may be removed.</exception>
+    public VolumeState Choose(IEnumerable<VolumeState> volumes)
+    {
+        var copies = volumes.Where(it => it.Id == Id).ToList();
+        var named = copies.FindAll(it => it.Node == (Node ?? it.Node));
+        // A reinstalled node has its old name and a new id. Only the new id reports data.
+        if (named.Count > 1 && named.TrueForAll(it => it.Node == named[0].Node))
+            named = named.FindAll(it => IsLost ? it.Path.Length == 0 : it.Path.Length > 0) is [var meant] ? [meant] : named;
+        var volume = named switch
+        {
+            [] => throw new Failure(ExitCode.No, $"There is no volume '{Id}'{(Node is null ? "" : $" on {Node}")}. 'crux volume ls' lists them."),
+            [{ State: VolumeStates.InUse }] => throw new Failure(ExitCode.Refused, $"An instance uses {Id}. Stop it first, by changing or deleting its list."),
+            [{ State: VolumeStates.Unknown } away] when !IsLost => throw new Failure(ExitCode.Refused, $"{Id} is on {away.Node}, which is away. If that node is gone for good, add --lost."),
+            [{ Path.Length: > 0 } present] when IsLost => throw new Failure(ExitCode.Refused, $"{Id} is not lost: {present.Node} has it. To delete its data, leave out --lost."),
+            [var one] => one,
+            _ => throw new Failure(ExitCode.Usage, $"{Id} is on {string.Join(" and ", named.Select(it => it.Node))}. Choose one with --node."),
+        };
+        // Proctor binds any reported copy of a volume that has no binding.
+        if (volume.State != VolumeStates.Orphaned && !UsesOrphan && copies.Find(it => it.State == VolumeStates.Orphaned) is { } orphan)
+        {
+            throw new Failure(ExitCode.Refused,
+                $"{orphan.Node} has an orphaned copy of {Id}, which its instance would then use. To allow that, add --use-orphan. Otherwise delete the copy first: crux volume rm {Id} --node {orphan.Node}");
+        }
+        return volume;
+    }
+}
