@@ -31,7 +31,8 @@ internal sealed class FileNetwork(NodeContext context)
     public DateTime DeadlineIn(TimeSpan span) => Time.GetUtcNow().UtcDateTime + span;
 
     /// <summary>Makes one call; null if the node is unreachable, refuses or takes longer than <paramref name="limit"/>.</summary>
-    public async Task<T?> TryCallAsync<T>(Holder node, TimeSpan limit, Func<FilePeer.FilePeerClient, CallOptions, AsyncUnaryCall<T>> start, CancellationToken cancellationToken)
+    /// <param name="refused">Gets the reason if the node gave one.</param>
+    public async Task<T?> TryCallAsync<T>(Holder node, TimeSpan limit, Func<FilePeer.FilePeerClient, CallOptions, AsyncUnaryCall<T>> start, CancellationToken cancellationToken, Action<string>? refused = null)
         where T : class
     {
         try
@@ -44,6 +45,8 @@ internal sealed class FileNetwork(NodeContext context)
         catch (Exception problem) when (PasticheFault.IsCallFailure(problem))
         {
             cancellationToken.ThrowIfCancellationRequested();
+            if (PasticheFault.IsAnswer(problem))
+                refused?.Invoke(PasticheFault.Explain(problem));
             return null;
         }
     }

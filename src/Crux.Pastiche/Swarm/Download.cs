@@ -29,6 +29,7 @@ internal sealed class Download : IDisposable
     private readonly long _startedAt;
     private PartialFile? _file;
     private long _movedAt;
+    private int _throttledRequests;
 
     /// <param name="rejectedTables">The tables of earlier attempts. This attempt adds its own if it fails.</param>
     public Download(Checksum sum, bool isRepair, HashSet<ByteString> rejectedTables, SwarmContext node, CancellationToken stopping)
@@ -50,8 +51,8 @@ internal sealed class Download : IDisposable
     /// <summary>Whether it waits for its own disk, and not for neighbours.</summary>
     public bool IsBusy => _adopted.Task.IsCompleted && (!_opened.Task.IsCompleted || _file!.DoneBytes == _file.Table.SizeBytes);
 
-    /// <summary>The time since bytes last arrived.</summary>
-    public TimeSpan Idle => _node.Network.Time.GetElapsedTime(Volatile.Read(ref _movedAt));
+    /// <summary>The time since bytes last arrived. Waiting for this node's own bandwidth limit does not count.</summary>
+    public TimeSpan Idle => Volatile.Read(ref _throttledRequests) > 0 ? TimeSpan.Zero : _node.Network.Time.GetElapsedTime(Volatile.Read(ref _movedAt));
 
     private TimeSpan Now => _node.Network.Time.GetElapsedTime(_startedAt);
 
@@ -219,6 +220,7 @@ internal sealed class Download : IDisposable
     private async Task<PieceState?> PullPieceAsync(Holder holder, Member member, PiecePicker picker, PieceSource source, string query, CancellationToken end)
     {
         var (piece, table) = (source.Requested!.Value, _file!.Table);
+        await WaitForBandwidthAsync(table.LengthOf(piece), end);
         using var buffer = MemoryPool<byte>.Shared.Rent(table.LengthOf(piece));
         var bytes = buffer.Memory[..table.LengthOf(piece)];
         var state = await _node.Client.GetAsync(member, _sum, query, bytes, Moved, end);
@@ -230,5 +232,22 @@ internal sealed class Download : IDisposable
             _file.Write(piece, bytes);
         Neighbours.Clear(holder);
         return state;
+    }
+
+    private async Task WaitForBandwidthAsync(int bytes, CancellationToken end)
+    {
+        var waiting = _node.Client.WaitForBandwidthAsync(bytes, end);
+        if (waiting.IsCompletedSuccessfully)
+            return;
+        Interlocked.Increment(ref _throttledRequests);
+        try
+        {
+            await waiting;
+            Moved();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _throttledRequests);
+        }
     }
 }

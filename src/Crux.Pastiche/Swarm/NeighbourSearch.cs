@@ -67,7 +67,8 @@ internal sealed class NeighbourSearch(Checksum sum, Download download, SwarmCont
         var request = new FileRequest { Checksum = sum.ToString() };
         foreach (var holder in offering.Where(holder => _askedToImport.Add(holder.NodeId)))
         {
-            if (await node.Network.TryCallAsync(holder, ImportLimit, (peer, options) => peer.ImportAsync(request, options), ending) is not { Held: true })
+            var presence = await node.Network.TryCallAsync(holder, ImportLimit, (peer, options) => peer.ImportAsync(request, options), ending, refusal => download.Neighbours.AddFailure(holder, refusal));
+            if (presence is not { Held: true })
                 continue;
             _importedAt = _time.GetTimestamp();
             download.Neighbours.Clear(holder);

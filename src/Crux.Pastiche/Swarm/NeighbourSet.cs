@@ -57,6 +57,13 @@ internal sealed class NeighbourSet(string selfId, Func<Holder, Task<NeighbourSet
             _failures.Remove(node.NodeId);
     }
 
+    /// <summary>Notes why a node can't serve, although no exchange with it ran.</summary>
+    public void AddFailure(Holder node, string reason)
+    {
+        lock (_gate)
+            _failures[node.NodeId] = (MaxTries - 1, $"{node.Name}: {reason}");
+    }
+
     /// <summary>Takes no more neighbours, and waits for the exchanges, which the caller has cancelled.</summary>
     public Task CloseAsync()
     {

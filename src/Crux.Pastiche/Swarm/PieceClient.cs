@@ -45,12 +45,13 @@ internal sealed class PieceClient(IPeers peers, RateLimit rate) : IDisposable
         return PieceTable.Read(await response.Content.ReadAsByteArrayAsync(limit.Token)) ?? throw new InvalidDataException();
     }
 
+    /// <summary>Waits until this node's bandwidth limit allows the request of a piece.</summary>
+    public Task WaitForBandwidthAsync(int bytes, CancellationToken cancellationToken) => rate.WaitAsync(bytes, cancellationToken);
+
     /// <summary>Asks what a node has, and fills <paramref name="piece"/> if the query names one. Returns null if the node has no table yet.</summary>
     /// <param name="moved">Called when bytes of the piece arrive.</param>
     public async Task<PieceState?> GetAsync(Member member, Checksum sum, string query, Memory<byte> piece, Action moved, CancellationToken cancellationToken)
     {
-        if (!piece.IsEmpty)
-            await rate.WaitAsync(piece.Length, cancellationToken);
         using var stall = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         stall.CancelAfter(PasticheLimits.StallLimit);
         using var response = await SendAsync(member, sum, $"pieces{query}", stall.Token);

@@ -53,6 +53,7 @@ public sealed class CacheTests
         await using var flock = new FileFlock(TimeSpan.FromMilliseconds(200), configure: (node, options) =>
         {
             options.ScrubPeriod = "1s";
+            options.Quota = "1.5MB";
             if (node == 1)
                 options.Offer.Add(offered);
         });
@@ -64,6 +65,8 @@ public sealed class CacheTests
         await flock.Nodes.StartAsync(2);
 
         await Assert.ThrowsAsync<IOException>(() => flock.On(2).FetchAsync(SumOf(Content(2)), Cancel));
+        File.WriteAllBytes(Path.Join(offered, "large.bin"), Content(4, 2_000_000));
+        Assert.Contains("quota of 1.5MB", (await Assert.ThrowsAsync<IOException>(() => flock.On(2).FetchAsync(SumOf(Content(4, 2_000_000)), Cancel))).Message);
         Assert.Empty((await flock.On(2).ListAsync([], Cancel)).Files);
         Assert.Equal(Content(1), File.ReadAllBytes(await flock.On(2).FetchAsync(SumOf(Content(1)), Cancel)));
         File.WriteAllBytes(path, Content(3));

@@ -65,6 +65,20 @@ public sealed class SwarmTests
     }
 
     [Fact]
+    public async Task A_download_that_waits_for_its_own_bandwidth_limit_does_not_count_as_stalled()
+    {
+        await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (node, options) => options.Bandwidth = node == 2 ? "100kB/s" : null);
+        await flock.Nodes.StartAsync(2);
+        var sum = await flock.SeedAsync(Content(1, 64 * PieceBytes), 1);
+        var fetcher = flock.On(2).Parts.Fetcher;
+
+        var fetching = fetcher.KeepAsync(new KeepRequest { Checksum = sum.ToString(), Sources = { flock.HolderOf(1) } }, Cancel);
+
+        await UntilAsync(() => fetcher.Find(sum) is { File: not null, Idle.Ticks: 0 }, "a wait for the limit");
+        Assert.False(fetching.IsCompleted);
+    }
+
+    [Fact]
     public void A_piece_table_with_any_damage_is_refused()
     {
         var (random, raw) = (new Random(1), PieceTable.Create(PieceBytes + 1, new byte[64]).Raw.ToArray());
