@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Text.Json;
+using Crux.Node.Systems;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 
@@ -18,7 +19,7 @@ internal sealed class CallTelemetry : Interceptor
         new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10] });
 
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
-        context.GetHttpContext().Connection.ClientCertificate is null ? MeasureAsync(context, () => continuation(request, context)) : continuation(request, context);
+        PeerCaller.IsNode(context) ? continuation(request, context) : MeasureAsync(context, () => continuation(request, context));
 
     private static async Task<T> MeasureAsync<T>(ServerCallContext context, Func<Task<T>> call)
     {

@@ -56,6 +56,7 @@ public sealed class MonitoringTests
         await SetLogLevelsAsync(flock);
         await ReadLogsAndUsageAsync(flock);
         await BundleAsync(flock);
+        await RestartFromAfarAsync(flock);
         await ScrapeAsync(flock);
         await using var dashboard = await DashboardRun.StartAsync(flock.Flock.Lab.Directory, flock.Asked.Socket, Cancel);
         await BrowseAsync(dashboard);
@@ -120,6 +121,11 @@ public sealed class MonitoringTests
         Assert.All([Password, Literal, .. keys], secret => Assert.DoesNotContain(secret, text));
     }
 
+    private static Task<string> RestartFromAfarAsync(RunningFlock flock) => new OperatorShell(flock, flock.Asked, "/").RunAsync($$"""
+        id=$(crux members --json | grep -o '"id":"[0-9a-f]*","name":"{{flock.Asked.Name}}"' | cut -d '"' -f 4)
+        env -u CRUX__SOCKET crux restart leaky1 --host {{flock.Asked.Host.Address}} --node-id $id --timeout 60s
+        """);
+
     // With the configuration that the manual shows.
     private static void StartPrometheus(RunningFlock flock)
     {
@@ -139,6 +145,7 @@ public sealed class MonitoringTests
             "count(crux_instance_cpu_time_seconds_total{crux_service='galumph2'} > 0.05 < 100) == 2",
             "crux_instance_memory_limit_bytes{crux_service='clock1'} == 64 * 1024 * 1024",
             "rpc_server_call_duration_seconds_bucket{rpc_method='crux.placement.v1.Placements/Apply', le='0.005'}",
+            "rpc_server_call_duration_seconds_count{rpc_method='crux.placement.v1.Placements/Restart'} == 1",
             "ALERTS{alertname='CruxServiceDown', crux_service='leaky1'}",
             "absent(ALERTS{crux_service=~'clock1|migrate1'})",
             // That counter appears at the first change after the exporter's start.
