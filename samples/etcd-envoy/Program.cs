@@ -47,6 +47,12 @@ internal sealed class EtcdEnvoy(HttpClient http) : CruxEnvoy
             await CallAsync(other, "cluster/member/remove", new { ID = id });
             members.RemoveAll(member => $"{member["ID"]}" == id);
         }
+        // One that never started, because its node refused it, would make etcd refuse the next.
+        foreach (var unused in members.FindAll(member => member["name"] is null && !app.Instances.Select(it => it.Address).Append(next.Address).Select(PeerUrl).Contains(UrlOf(member))))
+        {
+            await CallAsync(other, "cluster/member/remove", new { ID = $"{unused["ID"]}" });
+            members.Remove(unused);
+        }
         if (joins && !members.Exists(member => UrlOf(member) == PeerUrl(next.Address)))
             members.Add((await CallAsync(other, "cluster/member/add", new { peerURLs = new[] { PeerUrl(next.Address) } }))["member"]!);
         app.Values["cluster"] = string.Join(',', members.Select(member => $"{member["name"] ?? $"m{next.Index}"}={UrlOf(member)}"));
