@@ -64,7 +64,7 @@ internal sealed class HordeLookup(NodeContext node, HordeMirror mirror, PeerOffe
     {
         if (query.Selector.Group.Length > 0 && peers is [var named])
             return await AskAsync(query, named, cancellationToken);
-        foreach (var peer in peers.Count > 0 && (await node.Reeve.FindAsync(query.Candidates[0], cancellationToken)).Ranked.Offered.IsEmpty ? peers : [])
+        foreach (var peer in peers.Count > 0 && (await node.Reeve.FindAsync(query.Candidates[0], cancellationToken)).Ranked.Offered.IsEmpty ? peers.OrderBy(offers.IsAway).ToList() : [])
         {
             if (await AskAsync(query, peer, cancellationToken) is { Offers.Count: > 0 } reply)
                 return reply;

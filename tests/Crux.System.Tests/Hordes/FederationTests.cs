@@ -59,6 +59,30 @@ public sealed class FederationTests
         Assert.Matches("west +ended", await flocks.CruxAsync(east, "horde peer list --horde shop"));
     }
 
+    [Fact]
+    [Trait("Length", "Long")]
+    public async Task Failover_leaves_a_peer_that_has_died_for_the_next()
+    {
+        await using var flocks = await PeeredFlocks.CreateAsync(1, Cancel);
+        await flocks.StartAsync();
+        var (west, east) = (flocks.West, flocks.East[0]);
+        string[] lines =
+        [
+            "horde create spare --nodes all", "horde peer invite shop --export galumph2 --horde spare", "horde peer accept north shop.invitation --horde shop",
+            "horde peer set east --failover galumph2 --horde shop", "horde peer set north --failover galumph2 --horde shop",
+        ];
+        foreach (var line in lines)
+            await flocks.CruxAsync(west, line);
+        var (first, second) = (new LoadServer(east, "galumph2_1", settings: PeeredFlocks.In()), new LoadServer(west, "galumph2_2", settings: PeeredFlocks.In("spare")));
+        var caller = new LoadCaller(west, "galumph2", loops: 1, pauseMs: 50, settings: PeeredFlocks.In());
+        await AnswersAsync(caller, first);
+
+        east.Process.Signal(LabSignal.Kill);
+        first.Process.Signal(LabSignal.Kill);
+
+        await AnswersAsync(caller, second);
+    }
+
     private static Task<TimeSpan> AnswersAsync(LoadCaller caller, LoadServer server)
     {
         var goal = caller.Report.ServedBy.GetValueOrDefault(server.Listed) + 5;

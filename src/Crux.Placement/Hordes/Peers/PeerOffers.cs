@@ -10,6 +10,9 @@ namespace Crux.Placement.Hordes.Peers;
 /// <remarks>Thread-safe.</remarks>
 internal sealed class PeerOffers(NodeContext node, HordeMirror mirror)
 {
+    /// <summary>Failed attempts in a row after which a peer counts as away. One of its nodes may be down while the others serve.</summary>
+    private const int MaxFailures = 3;
+
     private static readonly TimeSpan FirstAnswerLimit = TimeSpan.FromSeconds(2), RetryPause = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<(string Horde, string Id), Feed> _feeds = [];
@@ -30,6 +33,9 @@ internal sealed class PeerOffers(NodeContext node, HordeMirror mirror)
         await Task.WhenAny(feed.Answered.Task, feed.Overdue).WaitAsync(cancellationToken);
         return feed.Offers;
     }
+
+    /// <summary>Whether its offers may be out of date.</summary>
+    public bool IsAway(Peer peer) => _feeds.GetValueOrDefault((peer.Horde, peer.Peering.Id))?.Failures >= MaxFailures;
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -54,6 +60,8 @@ internal sealed class PeerOffers(NodeContext node, HordeMirror mirror)
             catch (Exception problem) when (PlacementFault.IsOfNetwork(problem))
             {
                 new HordeReporter(node.Loggers).PeerUnreachable(peer.Group, problem.Message);
+                if (++feed.Failures == MaxFailures)
+                    Announce();
             }
         }
         _feeds.TryRemove(key, out _);
@@ -67,11 +75,16 @@ internal sealed class PeerOffers(NodeContext node, HordeMirror mirror)
         {
             var offers = reply.Offers.Where(offer => InstanceName.TryParse(offer.Entry?.Instance, out var name, out _) && name.Api == offer.Entry!.Api).ToList();
             offers.ForEach(offer => (offer.Foreign, offer.Proximity, offer.Entry.Group, offer.Reason) = (true, Proximity.Elsewhere, peer.Peering.Name, $"exported by the peer '{peer.Peering.Name}'"));
-            feed.Offers = offers;
+            (feed.Offers, feed.Failures) = (offers, 0);
             feed.Answered.TrySetResult();
-            lock (_changes)
-                _changes.Publish(new());
+            Announce();
         }
+    }
+
+    private void Announce()
+    {
+        lock (_changes)
+            _changes.Publish(new());
     }
 
     private sealed class Feed(Task overdue)
@@ -81,6 +94,8 @@ internal sealed class PeerOffers(NodeContext node, HordeMirror mirror)
         public TaskCompletionSource Answered { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task? Following { get; set; }
+
+        public int Failures { get; set; }
 
         public IReadOnlyList<Offer>? Offers { get; set; }
     }
