@@ -75,11 +75,12 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         async token =>
         {
             var horde = HordeChoice.Of(CruxCommand.PathOf(parsed), NamedHorde ?? parsed.GetValue(options.Horde), terminal.Variable(HordeNames.Variable));
-                if (Host is { } host)
+            HordeChoice.DemandShortName(CruxCommand.PathOf(parsed), parsed.CommandResult.Command.Arguments is [var first, ..] && parsed.GetResult(first) is { Tokens: [var name, ..] } ? name.Value : null);
+            if (Host is { } host)
                 return await AskThereAsync(host, horde, command, token);
             using var node = await NodeConnection.OpenAsync(SocketPath, Timeout, token);
             await node.EnterAsync(horde, token);
-                return await AskOpenAsync(node, command, token);
+            return await AskOpenAsync(node, command, token);
         },
         cancellationToken);
 

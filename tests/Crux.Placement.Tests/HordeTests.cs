@@ -61,6 +61,23 @@ public sealed class HordeTests : IDisposable
     }
 
     [Fact]
+    public void A_horde_that_lost_its_signer_keeps_its_programs_and_its_reservations()
+    {
+        Assign(1);
+        Create("a", new() { Nodes = "label(web)" });
+        Apply("a", "run web1 { port http = 80 }");
+        _flock.Run(20);
+
+        Assign(1, _key);
+        Apply("", "run web1 on all { port http = 80 }");
+        _flock.Run(20);
+
+        Assert.Equal(("n1", "n2 n3 n4"), (_flock.Where("a--web1"), _flock.Where("web1")));
+        Assert.Null(_flock.Proctor.Catalog.Services["a--web1"].Effective);
+        Assert.Contains("a--web1_1", _flock.Proctor.Catalog.Stored.Select(it => it.Effective?.Instance));
+    }
+
+    [Fact]
     public void A_full_quota_stops_growth_but_no_update_and_no_running_instance()
     {
         Create("a", new() { Nodes = "all", Instances = 3 });
@@ -74,6 +91,23 @@ public sealed class HordeTests : IDisposable
         Apply("a", "run web1 on all { env A = \"b\" }");
         _flock.Run(120);
         Assert.Equal(3, _flock.Pids("a--web1").Except(pids).Count());
+    }
+
+    [Fact]
+    public void The_verdict_on_a_revert_counts_the_earlier_version()
+    {
+        Create("a", new() { Nodes = "all" });
+        foreach (var memory in new[] { "64MiB", "16MiB" })
+        {
+            Apply("a", $"run web1 {{ memory {memory} }}");
+            _flock.Run(60);
+        }
+        Create("a", new() { Nodes = "all", MemoryBytes = 32 << 20 });
+        _flock.Run(5);
+
+        var verdict = new PlanPreview(_flock.Proctor, new() { Horde = "a", Revert = "a--web1" }, _flock.Now).Compute().Admission;
+
+        Assert.StartsWith("memory would be 64MiB", Assert.Single(verdict.Violations).Text);
     }
 
     [Theory]

@@ -51,8 +51,6 @@ internal static class UpdateCommand
     {
         if (string.IsNullOrEmpty(keyPath))
             throw new Failure(ExitCode.Usage, $"This needs an operator key: name it with --operator-key FILE or {GlobalOptions.OperatorKeyVariable}.");
-        if (HordeNames.HordeOf(name) is { Length: > 0 } horde)
-            throw new Failure(ExitCode.Usage, $"Name its horde apart: crux update {HordeNames.LocalOf(name)} --horde {horde}");
         using var key = OperatorOrders.Read(keyPath);
         var (list, running) = (await client.GetListsAsync("", cancellationToken)).SelectMany(it => it.Instances.Select(instance => (it, InstanceName.Parse(instance)))).FirstOrDefault(it => it.Item2.Api == name);
         if (list is null)

@@ -19,6 +19,8 @@ public static class Planner
         // What runs reserves its resources first, so that a new service can't push out one that comes later in the order.
         foreach (var service in services)
             Reserve(service, 1);
+        foreach (var (node, reserved) in input.Unplanned.Where(instance => nodes.Has(instance.Node)))
+            nodes.Reserve(nodes.IndexOf(node), reserved, 1);
         var plans = new List<ServicePlan>(services.Count);
         var movesLeft = input.MaxRebalanceMoves;
         foreach (var service in services)

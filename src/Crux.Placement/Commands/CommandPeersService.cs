@@ -34,7 +34,7 @@ internal sealed class CommandPeersService(NodeContext node) : CommandPeers.Comma
             };
             var (described, ofHordes) = (CommandFormat.Describe(command), new HordeAuditStore(node));
             await (HordeNames.HordeOf(target) is { Length: > 0 } horde
-                ? ofHordes.AddAsync(ofHordes.ActionOf(horde, verifier.Signer, string.Join(' ', command.Arguments.Select(Khan.KhanText.Quote).Prepend(described))), token)
+                ? ofHordes.AddAsync(ofHordes.ActionOf(horde, verifier.Signer, string.Join(' ', command.Arguments.Select(Khan.KhanText.Quote).Prepend(described))), AuditTrail.Work, token)
                 : new CommandAuditStore(node.Get<IGroupInfo>()).AddAsync(entry, token));
             new PlacementReporter(node.Loggers).Commanded(entry.Operator, described);
             if (command.HasRemoveVolume)

@@ -6,7 +6,7 @@ using Google.Protobuf;
 
 namespace Crux.Placement.Hordes;
 
-/// <summary>The newest changes in each horde. Its settings and its work have separate trails, so a deployer can't push a grant out.</summary>
+/// <summary>The newest actions in each horde, for each <see cref="AuditTrail"/>.</summary>
 internal sealed class HordeAuditStore(NodeContext node)
 {
     /// <summary>In one trail. Each further entry replaces the oldest.</summary>
@@ -28,19 +28,19 @@ internal sealed class HordeAuditStore(NodeContext node)
     };
 
     /// <summary>The transaction that records an action.</summary>
-    public async Task<InfoTransaction> PrepareAsync(HordeAction action, bool isSetting, CancellationToken cancellationToken)
+    public async Task<InfoTransaction> PrepareAsync(HordeAction action, string part, CancellationToken cancellationToken)
     {
-        var trail = $"{action.Horde}/{(isSetting ? "settings" : "work")}";
+        var trail = $"{action.Horde}/{part}";
         var stored = await _info.GetAsync(Counts + trail, cancellationToken);
         var count = stored is not null && long.TryParse(stored.Value.Span, CultureInfo.InvariantCulture, out var number) ? number : 0;
         return new([new(Counts + trail, stored?.Revision ?? 0)], [new($"{Entries}{trail}/{count % MaxEntries}", action.ToByteArray()), new(Counts + trail, Encoding.ASCII.GetBytes($"{count + 1}"))]);
     }
 
-    public async Task AddAsync(HordeAction action, CancellationToken cancellationToken)
+    public async Task AddAsync(HordeAction action, string part, CancellationToken cancellationToken)
     {
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            if ((await _info.CommitAsync(await PrepareAsync(action, isSetting: false, cancellationToken), cancellationToken)).Succeeded)
+            if ((await _info.CommitAsync(await PrepareAsync(action, part, cancellationToken), cancellationToken)).Succeeded)
                 return;
         }
         throw PlacementFault.Refused("Too many commands are being recorded at once. Try again.");

@@ -29,7 +29,7 @@ internal sealed class HordeWriter(NodeContext node, HordeMirror mirror, Invitati
             var (hordes, lists) = (await mirror.SyncAsync(cancellationToken), await _info.GetAsync(IntentKeys.ListsLock, cancellationToken));
             if ((FindProblem(hordes, document) ?? await FindObstacleAsync(hordes, record, cancellationToken)) is { } problem)
                 throw PlacementFault.Refused($"Nothing was changed: {problem}.");
-            var audit = await _audit.PrepareAsync(_audit.ActionOf(record.Horde, document.Signer, HordeFormat.Describe(record)), isSetting: true, cancellationToken);
+            var audit = await _audit.PrepareAsync(_audit.ActionOf(record.Horde, document.Signer, HordeFormat.Describe(record)), AuditTrail.Settings, cancellationToken);
             List<InfoWrite> writes = [new(HordeKeys.Of(record), record.Delete ? null : change.Document.ToByteArray()), new(HordeKeys.Lock, []), new(IntentKeys.ListsLock, []), .. audit.Writes];
             if (change.Invitation is not null && record.Peering is not null)
                 writes.Add(new(HordeKeys.ContactsOf(record), (accepted ??= await invitations.AcceptAsync(record, change.Invitation, cancellationToken)).ToByteArray()));

@@ -63,13 +63,20 @@ internal sealed class IntentWriter(NodeContext node)
             var record = stored?.Record?.Clone() ?? throw PlacementFault.Refused($"Proctor has not started {name} yet. See 'crux ps'.");
             if (record.Control(request) is { } problem)
                 throw PlacementFault.Refused(problem);
-            if (record.IsBackwards && new Catalog(intent, Signatures.Of(node)).Services[name].Previous is { } previous && Signatures.Of(node).With(intent.Hordes).CheckService(previous) is { } unsigned)
+            var previous = record.IsBackwards ? new Catalog(intent, Signatures.Of(node)).Services[name].Previous : null;
+            if (previous is not null && Signatures.Of(node).With(intent.Hordes).CheckService(previous) is { } unsigned)
                 throw PlacementFault.Refused($"The earlier version can't be started, because {unsigned}. To go back, use 'crux update {name} --to {previous.Instance}'.");
             if (record.Equals(stored.Record))
                 return new IntentReply { Revision = stored.Revision };
-            var outcome = await _store.CommitAsync(new([new(IntentKeys.Rollouts + name, stored.Revision)], [new(IntentKeys.Rollouts + name, record.ToByteArray())]), cancellationToken);
+            var (unchanged, write) = (new InfoCondition(IntentKeys.Rollouts + name, stored.Revision), new InfoWrite(IntentKeys.Rollouts + name, record.ToByteArray()));
+            // An update that is under way can always be undone, because its earlier version still runs.
+            var needsAdmission = previous is { Horde.Length: > 0 } && !stored.Record.IsUnderWay;
+            if ((needsAdmission ? await new HordeAdmission(node).TryAdmitRevertAsync(previous!, intent, cancellationToken) : []) is not { } warnings)
+                continue;
+            var outcome = await _store.CommitAsync(
+                needsAdmission ? new([unchanged, new(IntentKeys.ListsLock, intent.ListsLock)], [write, new(IntentKeys.ListsLock, [])]) : new([unchanged], [write]), cancellationToken);
             if (outcome.Succeeded)
-                return new IntentReply { Changed = true, Revision = outcome.Revision };
+                return new IntentReply { Changed = true, Revision = outcome.Revision, Warnings = { warnings } };
         }
         throw PlacementFault.Refused("The update kept changing, so nothing was written. Try again.");
     }
@@ -94,11 +101,12 @@ internal sealed class IntentWriter(NodeContext node)
     /// <summary>The instances that run, may soon run, or are the way back.</summary>
     public async Task<List<InstanceUse>> ListUsesAsync(CancellationToken cancellationToken)
     {
-        var catalog = new Catalog(await ReadAsync(cancellationToken), Signatures.Of(node));
+        var services = new Catalog(await ReadAsync(cancellationToken), Signatures.Of(node)).Stored;
         return
         [
-            .. catalog.Effective.Concat(catalog.Services.Values.Where(it => it.HasRequest).Select(it => it.Requested)).Select(service => new InstanceUse(service.Instance, $"the list '{service.List}'")),
-            .. catalog.Services.Values.Select(it => it.Previous).OfType<ListedService>().Select(service => new InstanceUse(service.Instance, $"'crux update revert {service.Name}'")),
+            .. services.Select(it => it.Effective).OfType<ListedService>().Concat(services.Where(it => it.HasRequest).Select(it => it.Requested))
+                .Select(service => new InstanceUse(service.Instance, $"the list '{service.List}'")),
+            .. services.Select(it => it.Previous).OfType<ListedService>().Select(service => new InstanceUse(service.Instance, $"'crux update revert {service.Name}'")),
         ];
     }
 

@@ -23,6 +23,6 @@ internal static class ServiceNeeds
     }
 
     private static async Task<IEnumerable<ListedService>> ListVersionsAsync(NodeContext node, CancellationToken cancellationToken) =>
-        new Catalog(await new IntentWriter(node).ReadAsync(cancellationToken), Signatures.Of(node)).Services.Values
+        new Catalog(await new IntentWriter(node).ReadAsync(cancellationToken), Signatures.Of(node)).Stored
             .SelectMany(service => service.HasRequest || service.Requested.OwnFiles.Any() ? service.Runnable.Append(service.Requested) : service.Runnable);
 }

@@ -53,7 +53,7 @@ internal sealed class PlanPreview
             Nodes = (uint)(_input.Nodes.Count - lost.Count),
             LostNodes = { lost.Select(node => node.Name).Order(StringComparer.Ordinal) },
             Warnings = { _intent.FindDanglingNames(horde), _intent.FindPortClashes(horde) },
-            Admission = AdmissionPreview.Judge(_catalog, horde, _list, _input),
+            Admission = AdmissionPreview.Judge(_catalog, horde, _list, _request.Revert, _input),
             ListsRevision = _intent.ListsLock,
         };
         foreach (var name in before.Keys.Union(after.Keys).Where(name => InstanceStates.IsIn(horde, name)).Order(StringComparer.Ordinal))

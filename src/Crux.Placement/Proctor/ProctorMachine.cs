@@ -140,6 +140,7 @@ internal sealed class ProctorMachine(ulong epoch, Intent intent, Signatures sign
             [.. isOutdated[false].Concat(isOutdated[true]).Select(instance => instance.Slot)])
         {
             Outdated = isOutdated[true].DistinctBy(instance => instance.Slot).ExceptBy(isOutdated[false].Select(it => it.Slot), it => it.Slot).ToDictionary(it => it.Slot, it => it.Reserved),
+            Unplanned = [.. isOutdated[true].Where(it => !digests.ContainsKey(it.Slot.Service) && Catalog.Services.GetValueOrDefault(it.Slot.Service) is { Effective: null }).Select(it => (it.Node, it.Reserved))],
             Refusals = _refusals.Active(now),
             Bound = new VolumeBook(Intent, _nodes).Bound,
         };

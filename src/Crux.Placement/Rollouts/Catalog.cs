@@ -7,6 +7,7 @@ namespace Crux.Placement.Rollouts;
 internal sealed class Catalog
 {
     private readonly Dictionary<string, Document> _requested = [];
+    private readonly List<ServiceVersions> _stored = [];
 
     public Catalog(Intent intent, Signatures signatures)
     {
@@ -20,11 +21,13 @@ internal sealed class Catalog
             // A job has no rollout: each run uses what is requested.
             var stored = listed.IsJob ? null : intent.Rollouts.GetValueOrDefault(listed.Name);
             var effective = stored is null ? requested : Resolve(listed.Name, stored.Record?.Effective);
-            Services[listed.Name] = new ServiceVersions(requested, stored?.Record, Usable(effective), Usable(Resolve(listed.Name, stored?.Record?.Previous)));
+            var versions = new ServiceVersions(requested, stored?.Record, Usable(effective), Usable(Resolve(listed.Name, stored?.Record?.Previous)));
+            // The instances of a horde whose records can't be trusted are left as they are.
+            Services[listed.Name] = Signatures.Hordes.FindProblem(listed.Horde) is null ? versions : versions with { Effective = null, Previous = null };
+            _stored.Add(versions);
         }
 
-        // The instances of a horde whose records can't be trusted are left as they are.
-        ListedService? Usable(ListedService? service) => service is { Problem: null } && Signatures.Hordes.FindProblem(service.Horde) is null ? service : null;
+        static ListedService? Usable(ListedService? service) => service is { Problem: null } ? service : null;
     }
 
     public Intent Intent { get; }
@@ -36,6 +39,9 @@ internal sealed class Catalog
 
     /// <summary>What should run.</summary>
     public IEnumerable<ListedService> Effective => Services.Values.Select(service => service.Effective).OfType<ListedService>();
+
+    /// <summary>Like <see cref="Services"/>, but also with the versions in hordes that can't be trusted now. Their files and secrets must stay.</summary>
+    public IReadOnlyList<ServiceVersions> Stored => _stored;
 
     public Document? Find(string hash) => _requested.GetValueOrDefault(hash) ?? Intent.Documents.GetValueOrDefault(hash);
 

@@ -13,9 +13,9 @@ internal sealed class AppInfoService(GroupInfoSystem system, NodeContext node, I
     /// <summary>This service's name in the rules.</summary>
     private const string Target = "group-info";
 
-    public override Task<Pairs> Get(ReadRequest request, ServerCallContext context) => ReadAsync(Admit(request.Name, context), request.Key, isList: false, context);
+    public override Task<Pairs> Get(ReadRequest request, ServerCallContext context) => ReadAsync(RootOf(Admit(request.Name, context)), request.Key, isList: false, context);
 
-    public override Task<Pairs> List(ReadRequest request, ServerCallContext context) => ReadAsync(Admit(request.Name, context), request.Key, isList: true, context);
+    public override Task<Pairs> List(ReadRequest request, ServerCallContext context) => ReadAsync(RootOf(Admit(request.Name, context)), request.Key, isList: true, context);
 
     public override Task<WriteReply> Put(WriteRequest request, ServerCallContext context) => WriteAsync(request, new Write { Value = request.Value }, context);
 
@@ -23,12 +23,12 @@ internal sealed class AppInfoService(GroupInfoSystem system, NodeContext node, I
 
     public override async Task Watch(ReadRequest request, IServerStreamWriter<Pairs> responseStream, ServerCallContext context)
     {
-        var root = Admit(request.Name, context);
+        var caller = Admit(request.Name, context);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
         var judging = JudgeAgainAsync();
         try
         {
-            await foreach (var update in system.Feed.WatchAsync(root, request.Key, end.Token))
+            await foreach (var update in system.Feed.WatchAsync(RootOf(caller), request.Key, end.Token))
                 await responseStream.WriteAsync(update, context.CancellationToken);
         }
         catch (GroupInfoException problem)
@@ -50,7 +50,7 @@ internal sealed class AppInfoService(GroupInfoSystem system, NodeContext node, I
             try
             {
                 await foreach (var current in rules.WatchAsync(end.Token))
-                    Judge(new AppCaller(request.Name), context.Method, current, isNew: false);
+                    Judge(caller, context.Method, current, isNew: false);
             }
             finally
             {
@@ -62,25 +62,28 @@ internal sealed class AppInfoService(GroupInfoSystem system, NodeContext node, I
     private static RpcException Translate(GroupInfoException problem) => new(new Status(
         problem.Fault switch { InfoFault.Refused => StatusCode.InvalidArgument, InfoFault.Indeterminate => StatusCode.Unknown, _ => StatusCode.Unavailable }, problem.Message));
 
-    /// <summary>Returns the prefix of the caller's keys.</summary>
-    private string Admit(string name, ServerCallContext context)
+    /// <summary>The prefix of the caller's keys.</summary>
+    private static string RootOf(AppCaller caller) => $"{AppFeed.Prefix}{caller.App}/";
+
+    private AppCaller Admit(string name, ServerCallContext context)
     {
         var caller = AppCaller.Of(name, names, context);
         Judge(caller, context.Method, rules.Current, isNew: true);
-        return $"{AppFeed.Prefix}{caller.App}/";
+        return caller;
     }
 
     private void Judge(AppCaller caller, string method, RulesInForce current, bool isNew)
     {
         if (current.IsBlind)
             throw new RpcException(new Status(StatusCode.Unavailable, "This node has not received the trust rules yet."));
-        var group = node.Facts.Group;
-        var verdict = new RuleTable(current.Set.ModeOf(group, Target, null), current.Set.About(group, Target, null)).For(group, caller.Name).Judge(method);
+        var (group, horde, name) = (node.Facts.Group, HordeNames.HordeOf(caller.Name), HordeNames.LocalOf(caller.Name));
+        var (callersGroup, inRules) = horde.Length > 0 ? (horde, $"{horde}/{HordeNames.LocalOf(caller.App)}") : (group, caller.App);
+        var verdict = new RuleTable(current.Set.ModeOf(group, Target, null), current.Set.About(group, Target, null)).For(callersGroup, name).Judge(method);
         if (isNew && verdict.IsNews)
-            log.Add(new(group, caller.Name), new(group, Target), method, verdict.Ground == TrustGround.Denied, verdict.IsPermitted, 1);
+            log.Add(new(callersGroup, name), new(group, Target), method, verdict.Ground == TrustGround.Denied, verdict.IsPermitted, 1);
         var problem = verdict.IsPermitted ? caller.FindBan(current, node.Facts.Id)
             : verdict.Ground == TrustGround.Denied ? $"A rule denies {caller.Name} this call to group info. See 'crux trust rules'."
-            : $"No rule allows {caller.Name} this call to group info. Run 'crux trust allow {caller.App} {Target}'.";
+            : $"No rule allows {caller.Name} this call to group info. Run 'crux trust allow {inRules} {Target}'.";
         if (problem is not null)
             throw new RpcException(new Status(StatusCode.PermissionDenied, problem));
     }
@@ -90,7 +93,7 @@ internal sealed class AppInfoService(GroupInfoSystem system, NodeContext node, I
 
     private async Task<WriteReply> WriteAsync(WriteRequest request, Write write, ServerCallContext context)
     {
-        var root = Admit(request.Name, context);
+        var root = RootOf(Admit(request.Name, context));
         // An empty key stays empty, and is refused as such.
         write.Key = request.Key.Length == 0 ? "" : root + request.Key;
         var command = new Command { Writes = { write }, ByApplication = true };

@@ -1,6 +1,9 @@
 using Crux.Cli.Hordes;
+using Crux.Cli.Tests.Manifests;
 using Crux.Machines.Flock.Authority;
 using Crux.Placement.Hordes;
+using Crux.Protos.Apps;
+using Grpc.Core;
 
 namespace Crux.Cli.Tests.Hordes;
 
@@ -25,12 +28,23 @@ public sealed class HordeCommandTests(HordeFlock flock) : IClassFixture<HordeFlo
     [InlineData("peer list", "--horde", ExitCode.Usage)]
     public Task Bad_input_is_explained(string line, string part, int code) => RunAsync($"horde {line}", part, code);
 
+    [Theory]
+    [InlineData("delete", "")]
+    [InlineData("restart", "")]
+    [InlineData("update", "")]
+    [InlineData("update revert", "")]
+    [InlineData("manifest set", " a=b")]
+    [InlineData("secret set", " password")]
+    public Task A_change_by_full_name_is_refused_because_the_audit_would_miss_it(string command, string rest) =>
+        flock.Root.RunAsync($"{command} shop--web1{rest}", $"crux {command} web1 --horde shop", ExitCode.Usage, input: "horse");
+
     [Fact]
     public async Task Only_an_operators_attribute_brings_a_node_into_a_horde()
     {
         await RunAsync("node set pool=gold");
         await RunAsync("horde create gold --nodes pool==\"gold\"", "No node matches");
         await RunAsync("node assign n1 pool=gold", "name=n1 pool=gold");
+        await RunAsync("horde list", "gold");
         await RunAsync("horde show gold --json", "\"nodes\":[\"n1\"]");
         await RunAsync("node assign n1 --unset pool");
         await RunAsync("horde show gold", "No node matches");
@@ -50,6 +64,26 @@ public sealed class HordeCommandTests(HordeFlock flock) : IClassFixture<HordeFlo
         Assert.Matches("cpu +2.5 +2 -> 3 +-0.5", (await RunAsync($"plan {refused} --horde small", "The horde denies", ExitCode.No)).Out);
         await RunAsync("horde set small --warn over-quota");
         await RunAsync($"apply {refused} --horde small", "warns: cpu would be 3");
+    }
+
+    [Fact]
+    public async Task The_rules_for_group_info_name_an_application_by_its_horde()
+    {
+        await RunAsync("horde create apps --nodes all");
+        using var node = await NodeConnection.OpenAsync(flock.Flock[1].SocketPath, OperatorShell.Limit, TestContext.Current.CancellationToken);
+        var (info, request) = (new GroupInfo.GroupInfoClient(node.Invoker), new ReadRequest { Name = "web1_1", Key = "motd" });
+        var options = new CallOptions([new(HordeNames.Header, "apps")], DateTime.UtcNow + OperatorShell.Limit, TestContext.Current.CancellationToken);
+        await RunAsync("trust allow apps/web1 group-info");
+        using var watch = info.Watch(request, options);
+        Assert.True(await watch.ResponseStream.MoveNext(options.CancellationToken));
+        await info.PutAsync(new WriteRequest { Name = "web1_1", Key = "motd" }, options);
+        Assert.True(await watch.ResponseStream.MoveNext(options.CancellationToken));
+        var stranger = await Assert.ThrowsAsync<RpcException>(() => info.GetAsync(new ReadRequest { Name = "job1_1", Key = "motd" }, options).ResponseAsync);
+        Assert.Contains("crux trust allow apps/job1 group-info", stranger.Message);
+
+        await RunAsync("trust deny apps/web1 group-info");
+
+        Assert.Equal(StatusCode.PermissionDenied, (await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext(options.CancellationToken))).StatusCode);
     }
 
     [Fact]

@@ -67,6 +67,7 @@ public sealed class HordeTests
         await CallAsync(shell, shared);
         await ConnectAsync(shell, dan);
         await ChooseInDashboardAsync(flock);
+        await RevertAsync(shell);
         Assert.Matches("(?s)dan +exec shop--probe1.0.*dan +volume rm", await shell.RunAsync($"{dan}crux delete shop --wait; crux volume rm probe1.0.data; crux audit"));
     }
 
@@ -117,6 +118,13 @@ public sealed class HordeTests
         Assert.Contains("grpc-status: 7", await shell.UntilAsync($"crux exec probe1 --horde shop -- sh -c '{Quit}' | grep -a grpc-status"));
         await shell.RunAsync("crux trust allow shop/probe1 bank/page1");
         Assert.Contains("gold", await shell.UntilAsync("crux exec probe1 --horde shop -- curl -s 127.0.0.1:9002"));
+    }
+
+    private static async Task RevertAsync(OperatorShell shell)
+    {
+        await shell.RunAsync("export CRUX__HORDE=bank; echo silver | crux secret set page1 password; crux update status page1 --wait; crux horde set bank --instances 1 --deny no-limits");
+        Assert.Contains("'page1' lacks a 'cpu'", await shell.RunAsync("crux update revert page1 --horde bank", 5));
+        Assert.Contains("The horde 'bank' warns", await shell.RunAsync("crux horde set bank --warn no-limits >/dev/null; crux update revert page1 --horde bank --wait"));
     }
 
     private static async Task ChooseInDashboardAsync(RunningFlock flock)

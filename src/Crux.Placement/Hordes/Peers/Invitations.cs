@@ -57,7 +57,7 @@ internal sealed class Invitations(NodeContext node, HordeMirror mirror)
             throw Denied(peer.Contacts is null ? Expired : Used);
         var (audit, key) = (new HordeAuditStore(node), HordeKeys.ContactsOf(peer.Document.Record));
         var action = audit.ActionOf(peer.Horde, peer.Document.Signer, $"peer {peer.Peering.Name}: accepted by the horde {greeting.Sender.Horde} of {greeting.Sender.Flock}");
-        var entry = await audit.PrepareAsync(action, isSetting: true, cancellationToken);
+        var entry = await audit.PrepareAsync(action, AuditTrail.Settings, cancellationToken);
         InfoCondition[] unchanged = [new(key, peer.StoredContacts?.Revision ?? 0), new(peer.Document.Entry.Key, peer.Document.Entry.Revision), .. entry.Conditions];
         return (await node.Get<IGroupInfo>().CommitAsync(new(unchanged, [new(key, greeting.Sender.ToByteArray()), new(HordeKeys.Lock, []), .. entry.Writes]), cancellationToken)).Succeeded
             ? await DescribeSelfAsync(peer.Document.Record, withNodes: greeting.Sender.Nodes.Count > 0, cancellationToken)

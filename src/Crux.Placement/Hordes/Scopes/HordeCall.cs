@@ -28,6 +28,9 @@ public sealed class HordeCall
     /// <summary>The members that are in the horde.</summary>
     public IEnumerable<Member> Members => Node.View.Current.Members.Where(member => Mirror.Book.Map.Contains(Horde, member.Id));
 
+    /// <summary>The <see cref="AuditTrail"/> that gets <see cref="Audit"/>.</summary>
+    internal string Trail { get; set; } = AuditTrail.Work;
+
     internal NodeContext Node { get; }
 
     internal HordeMirror Mirror { get; }

@@ -29,7 +29,7 @@ public static class PlacementScopes
         table.Add<GetListsRequest, ListState>(service, "GetLists", HordeRights.View, (request, call) => (request.Horde, request.Name) = (call.Horde, call.QualifyFilter(request.Name)), (reply, call) => call.Localize(reply));
         table.Add<StateRequest, PlacementState>(service, "GetState", HordeRights.View, Limit, Limit);
         table.Add<LogRequest, LogPart>(service, "ReadLogs", HordeRights.View, (request, call) => request.Service = call.Qualify(request.Service));
-        table.Add<PreviewRequest, PreviewReply>(service, "Preview", HordeRights.View, (request, call) => call.Demand((request.Horde = call.Horde) == (request.List?.Horde ?? call.Horde)), (reply, call) =>
+        table.Add<PreviewRequest, PreviewReply>(service, "Preview", HordeRights.View, (request, call) => call.Demand((request.Horde = call.Horde) == (request.List?.Horde ?? call.Horde) && request.Revert.Length == 0), (reply, call) =>
         {
             HordeCall.Keep(reply.Services, it => call.Owns(it.Name));
             call.Localize(reply);
@@ -45,7 +45,7 @@ public static class PlacementScopes
             if (!Selector.TryParse(part.Name, out var selector, out _))
                 return;
             call.Demand(selector.Group.Length == 0 || selector.Group == call.Horde);
-            (part.Name, call.Audit) = ($"crux://{call.Horde}/{selector.Name}", call.Audit ?? $"connect {selector.Name}");
+            (part.Name, call.Audit, call.Trail) = ($"crux://{call.Horde}/{selector.Name}", call.Audit ?? $"connect {selector.Name}", AuditTrail.Connections);
         });
     }
 

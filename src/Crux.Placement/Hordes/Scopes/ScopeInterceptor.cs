@@ -75,7 +75,7 @@ internal sealed class ScopeInterceptor(NodeContext node, HordeMirror mirror, Sco
         var action = audit.ActionOf(call.Horde, call.Actor, what);
         try
         {
-            await audit.AddAsync(action, CancellationToken.None);
+            await audit.AddAsync(action, call.Trail, CancellationToken.None);
         }
         catch (RpcException)
         {
