@@ -6,6 +6,7 @@ namespace Crux.System.Tests;
 public sealed class DeafNodeTests
 {
     [Fact]
+    [Trait("Length", "Long")]
     public async Task Of_three_the_deaf_one_goes_and_comes_back_and_the_others_keep_each_other()
     {
         var stopping = TestContext.Current.CancellationToken;

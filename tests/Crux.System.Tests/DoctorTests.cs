@@ -7,6 +7,7 @@ namespace Crux.System.Tests;
 public sealed class DoctorTests
 {
     [Fact]
+    [Trait("Length", "Long")]
     public async Task The_doctor_names_what_is_wrong_with_each_missing_node()
     {
         var stopping = TestContext.Current.CancellationToken;

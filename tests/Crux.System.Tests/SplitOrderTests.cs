@@ -20,6 +20,7 @@ public sealed class SplitOrderTests : IAsyncLifetime
     public async ValueTask InitializeAsync() => _flock = await LabFlock.StartAsync(3, Stopping);
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task What_is_changed_later_on_a_node_that_is_cut_off_undoes_nothing_that_the_others_were_told()
     {
         await EmployAliceAndCutAsync();
@@ -39,6 +40,7 @@ public sealed class SplitOrderTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task Rules_of_an_operator_who_was_taken_back_beyond_the_cut_are_found_by_the_doctor_and_its_remedy_holds_everywhere()
     {
         await EmployAliceAndCutAsync();

@@ -15,6 +15,7 @@ public sealed class TourTests
     [InlineData(5)]
     [InlineData(2)]
     [InlineData(1)]
+    [Trait("Length", "Long")]
     public async Task The_tour_holds_and_says_so_in_json(int nodes)
     {
         var stopping = TestContext.Current.CancellationToken;

@@ -44,6 +44,7 @@ public sealed class WorkersTests
     [InlineData("sick-flip-flop", 40)]
     [InlineData("bursts", 24)]
     [InlineData("cold-1k", 400)]
+    [Trait("Length", "Long")]
     public void What_a_scenario_comes_to_is_the_same_for_one_worker_and_for_two(string name, int nodes)
     {
         var scenario = ScenarioLibrary.Read(name) with { Nodes = nodes };

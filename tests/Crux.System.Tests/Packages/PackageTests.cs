@@ -11,6 +11,7 @@ public sealed class PackageTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task The_installed_tools_play_the_tour_and_run_a_new_project_as_it_is()
     {
         await using var lab = await NetLab.CreateAsync(0, Cancel);

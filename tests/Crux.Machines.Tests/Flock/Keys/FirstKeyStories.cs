@@ -29,6 +29,7 @@ public sealed class FirstKeyStories
 
     /// <summary>Each looked for the others among the few members whose keys it happened to have, for ever.</summary>
     [Theory, InlineData(2), InlineData(3)]
+    [Trait("Length", "Long")]
     public void Voters_that_have_all_moved_find_each_other_where_members_are_too_many_to_be_acquainted(ulong seed)
     {
         const int count = 250;
