@@ -126,7 +126,17 @@ internal sealed class SystemsFlock : IAsyncDisposable
         _channels.ForEach(channel => channel.Dispose());
         await Task.WhenAll(Nodes.Select(node => node.AbortAsync()));
         Key.Dispose();
-        Directory.Delete(Folder, recursive: true);
+        while (Directory.Exists(Folder))
+        {
+            try
+            {
+                Directory.Delete(Folder, recursive: true);
+            }
+            catch (DirectoryNotFoundException)
+            {
+                // An rm that a killed launcher started may still be emptying its trash.
+            }
+        }
     }
 
     private static async Task UntilAsync(Func<Task<bool>> holds, string what)

@@ -23,8 +23,19 @@ internal sealed class LabDirectory : IDisposable
     public void Dispose()
     {
         // Keep what a person asked to see after a failed test.
-        if (Environment.GetEnvironmentVariable("CRUX_LAB_KEEP") is not "1")
-            Directory.Delete(FullName, recursive: true);
+        if (Environment.GetEnvironmentVariable("CRUX_LAB_KEEP") is "1")
+            return;
+        while (Directory.Exists(FullName))
+        {
+            try
+            {
+                Directory.Delete(FullName, recursive: true);
+            }
+            catch (DirectoryNotFoundException)
+            {
+                // An rm that a killed launcher started may still be emptying its trash.
+            }
+        }
     }
 
     private static void Sweep()
