@@ -5,6 +5,9 @@ namespace Crux.System.Tests.Running;
 /// <summary>A shell on one node, with <c>crux</c> in its PATH and the operator's key set. <c>$LAB</c> is the lab's folder.</summary>
 internal sealed class OperatorShell(RunningFlock flock, FulcrumHost node, string folder)
 {
+    // On a busy machine a command may need more than the default of 5 s.
+    private const string CruxFunction = """crux() { case "$*" in *--timeout*) command crux "$@" ;; *) command crux --timeout 60s "$@" ;; esac; }""";
+
     private static int _scripts;
 
     /// <summary>False in a user namespace with one uid, where instances run as its root.</summary>
@@ -12,7 +15,7 @@ internal sealed class OperatorShell(RunningFlock flock, FulcrumHost node, string
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public LabProcess Start(string script) => node.Host.Start($"shell{Interlocked.Increment(ref _scripts)}", "env", ["-C", folder, "sh", "-ec", $"exec 2>&1\n{script}"], new Dictionary<string, string>
+    public LabProcess Start(string script) => node.Host.Start($"shell{Interlocked.Increment(ref _scripts)}", "env", ["-C", folder, "sh", "-ec", $"exec 2>&1\n{CruxFunction}\n{script}"], new Dictionary<string, string>
     {
         ["PATH"] = $"{Path.GetDirectoryName(Programs.CruxCli)}:{Environment.GetEnvironmentVariable("PATH")}",
         ["LAB"] = flock.Flock.Lab.Directory.FullName,

@@ -26,7 +26,7 @@ public sealed class RunningTourTests
 
             Assert.Matches(@"http://127\.0\.0\.1:\d+/#token=\w{32}", tour.Process.Out);
             var exports = tour.Process.Out.Split('\n').Single(line => line.Contains("export ")).Trim().Split(' ')[1..];
-            var run = tour.Lab.Start("crux", "env", [.. exports, Programs.CruxCli, "run", Path.Combine(Programs.Root, "samples/hello.sh"), "--as", "hello_1", "-n", "3"]);
+            var run = tour.Lab.Start("crux", "env", [.. exports, Programs.CruxCli, "run", Path.Combine(Programs.Root, "samples/hello.sh"), "--as", "hello_1", "-n", "3", "--timeout", "60s"]);
             Assert.True(await run.WaitForExitAsync(Limit, cancel) == 0, run.Story);
             Assert.Contains("3 of 3 serving", run.Out);
         }

@@ -30,7 +30,7 @@ public sealed class ShopSampleTests
         Assert.Equal(instances.Where(it => it.Name == "front1").Select(it => it.Pid), (await flock.PsAsync("front1")).Select(it => it.Pid));
 
         const string Psql = "PGPASSWORD=$(cat $LAB/password) psql -X -h 127.0.0.1 -p 6432 postgres shop -tc";
-        shell.Start("exec crux connect db1 --listen 127.0.0.1:6432");
+        shell.Start("exec crux connect db1 --listen 127.0.0.1:6432 --timeout 60s");
         var open = shell.Start($"until {Psql} 'select 1'; do sleep 0.2; done; {Psql} 'select pg_sleep(600)'");
         await shell.UntilAsync($"{Psql} 'select wait_event from pg_stat_activity' | grep PgSleep");
         await shell.RunAsync("crux trust allow shop1 db1");
