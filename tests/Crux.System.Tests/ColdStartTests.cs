@@ -8,6 +8,7 @@ public sealed class ColdStartTests
     private static readonly TimeSpan Promised = TimeSpan.FromSeconds(8);
 
     [Fact]
+    [Trait("Length", "Long")]
     public async Task Ten_machines_that_are_switched_on_at_once_become_a_flock_and_answer_a_call()
     {
         var stopping = TestContext.Current.CancellationToken;

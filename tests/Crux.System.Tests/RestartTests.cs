@@ -7,8 +7,12 @@ public sealed class RestartTests
     private const long SomeCalls = 200;
     private static readonly TimeSpan GoodbyeLimit = TimeSpan.FromSeconds(2);
 
+    [Fact]
+    [Trait("Length", "Long")]
+    public Task A_daemon_restarted_by_sigterm_breaks_no_call() =>
+        A_daemon_restarted_beneath_a_running_service_breaks_no_call_and_lists_it_again((int)LabSignal.Terminate);
+
     [Theory]
-    [InlineData((int)LabSignal.Terminate)]
     [InlineData((int)LabSignal.Kill)]
     public async Task A_daemon_restarted_beneath_a_running_service_breaks_no_call_and_lists_it_again(int signal)
     {

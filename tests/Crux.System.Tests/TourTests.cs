@@ -38,12 +38,16 @@ public sealed class TourTests
     }
 
     [Theory]
-    [InlineData("A flock of")]
     [InlineData("have found each other")]
     [InlineData("registers")]
-    [InlineData("A client calls by name")]
     [InlineData("galumph2_4 starts")]
     [InlineData("is gone")]
+    [Trait("Length", "Long")]
+    public Task Ctrl_c_ends_the_tour_at_the_other_steps_too(string moment) => Ctrl_c_at_any_point_ends_the_tour_at_once_and_leaves_nothing(moment);
+
+    [Theory]
+    [InlineData("A flock of")]
+    [InlineData("A client calls by name")]
     public async Task Ctrl_c_at_any_point_ends_the_tour_at_once_and_leaves_nothing(string moment)
     {
         var stopping = TestContext.Current.CancellationToken;

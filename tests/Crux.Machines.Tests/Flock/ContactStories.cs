@@ -43,6 +43,7 @@ public sealed class ContactStories
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Length", "Long")]
     public void A_contact_that_was_forgotten_is_found_soon_however_many_members_there_are(ulong seed)
     {
         var flock = new TestFlock(seed) { Options = new FlockOptions { Ranges = [Deserted], Contacts = [TestFlock.AddressOf(9)], TombstoneLife = TimeSpan.FromSeconds(5) } };

@@ -26,8 +26,12 @@ public sealed class WorkersTests
 
     [Theory]
     [InlineData(1, false)]
-    [InlineData(2, true)]
     [InlineData(3, false)]
+    [Trait("Length", "Long")]
+    public void More_histories_are_the_same_for_one_worker_and_for_several(ulong seed, bool perLink) => A_history_is_the_same_for_one_worker_and_for_several(seed, perLink);
+
+    [Theory]
+    [InlineData(2, true)]
     public void A_history_is_the_same_for_one_worker_and_for_several(ulong seed, bool perLink)
     {
         var one = Tell(seed, 1, perLink);

@@ -24,6 +24,7 @@ public sealed class PartitionTests
     [InlineData(1, 50, 20)]
     [InlineData(2, 20, 20)]
     [InlineData(3, 80, 90)]
+    [Trait("Length", "Long")]
     public void A_hundred_nodes_split_and_heal_into_one_view_with_one_leader(ulong seed, int first, double seconds)
     {
         using var story = Started(seed, 100);

@@ -33,6 +33,7 @@ public sealed class RollTests
     }
 
     [Fact]
+    [Trait("Length", "Long")]
     public void Those_beyond_a_split_are_counted_as_unreachable_with_a_name_or_without()
     {
         using var story = LargeFlock(seed: 5);

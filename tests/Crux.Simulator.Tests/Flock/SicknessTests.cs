@@ -80,6 +80,7 @@ public sealed class SicknessTests
     [Theory]
     [InlineData(1, 1)]
     [InlineData(2, 0.8)]
+    [Trait("Length", "Long")]
     public void Weather_in_which_nobody_loses_more_than_40_percent_of_four_seconds_evicts_nobody(ulong seed, double lossInBad)
     {
         using var story = Started(seed, 20);

@@ -20,6 +20,7 @@ public sealed class StarvationTests
     [InlineData(3, 0.3, 2.5, 0.3)]
     [InlineData(4, 0.3, 2.5, 0.3)]
     [InlineData(5, 0.1, 1.2, 0.9)]
+    [Trait("Length", "Long")]
     public void A_flock_that_stutters_for_half_a_minute_is_whole_soon_after(ulong seed, double shortest, double longest, double chance)
     {
         using var story = Scenario.Of(seed, Nodes, new() { Loss = 0.002 });

@@ -249,6 +249,7 @@ public sealed class ScenarioRunTests
     }
 
     [Fact]
+    [Trait("Length", "Long")]
     public void One_seed_gives_one_history_whatever_runs_beside_it()
     {
         var scenario = ScenarioLibrary.Read("mishaps");

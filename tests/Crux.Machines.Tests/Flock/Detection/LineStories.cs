@@ -136,6 +136,7 @@ public sealed class LineStories
     [InlineData(3, 4)]
     [InlineData(5, 14)]
     [InlineData(18, 1)]
+    [Trait("Length", "Long")]
     public void Tests_without_end_get_nobody_evicted_and_keep_nobody_who_is_dead(int nodes, ulong seed)
     {
         var flock = DepartureStories.Settled(nodes, seed);

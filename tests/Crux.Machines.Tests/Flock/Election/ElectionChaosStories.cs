@@ -19,6 +19,7 @@ public sealed class ElectionChaosStories
     });
 
     [Fact]
+    [Trait("Length", "Long")]
     public void Founders_of_many_lineages_never_give_two_leases_of_one() => Tell(isOneFlock: false, (net, chance) => () =>
     {
         foreach (var founder in net.Nodes.Where(node => node is { Machine.Memory.IsBorn: false, IsPaused: false } && chance.Next(3) == 0).ToList())
