@@ -1,6 +1,7 @@
 using System.Net.Sockets;
+using Crux.Hordes;
+using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
-using Crux.Placement.Hordes;
 using Crux.Protos;
 using Grpc.Core;
 using Grpc.Core.Interceptors;

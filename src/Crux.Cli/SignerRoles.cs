@@ -1,5 +1,5 @@
+using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
-using Crux.Placement.Hordes;
 
 namespace Crux.Cli;
 

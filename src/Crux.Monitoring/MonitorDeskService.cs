@@ -1,7 +1,7 @@
 using Crux.Monitoring.Events;
 using Crux.Monitoring.Logging;
 using Crux.Monitoring.Surveys;
-using Crux.Placement;
+using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Monitoring;

@@ -1,5 +1,5 @@
 using Crux.Monitoring.Surveys;
-using Crux.Placement;
+using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Monitoring;

@@ -1,6 +1,6 @@
-using Crux.Placement;
-using Crux.Placement.Hordes;
-using Crux.Placement.Hordes.Scopes;
+using Crux.Hordes.Scopes;
+using Crux.Intent.Hordes;
+using Crux.Scheduling;
 
 namespace Crux.Monitoring;
 

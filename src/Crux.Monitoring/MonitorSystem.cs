@@ -1,3 +1,4 @@
+using Crux.Hordes.Hosting;
 using Crux.Monitoring.Events;
 using Crux.Monitoring.Logging;
 using Crux.Monitoring.Surveys;
@@ -26,7 +27,7 @@ public sealed class MonitorSystem : INodeSystem, IDisposable
     {
         (_events, _levels, _overviews, _log) = (new(node), new(node.Clock), new(node), log);
         _surveys = new(node, new NodeAnswers(node, new UsageSampler(node), _events, _levels, daemonLevels));
-        (node.Operators.Hordes as Placement.Hordes.HordeSystem)?.Scopes.Include(MonitorScopes.AddTo);
+        (node.Operators.Hordes as HordeSystem)?.Scopes.Include(MonitorScopes.AddTo);
         if (TelemetryOptions.Read(node.Options.Metrics, variable) is { IsOn: true } options)
             _telemetry = new(node, options, _overviews);
     }

@@ -1,5 +1,6 @@
 using Crux.Node.Systems;
-using Crux.Placement;
+using Crux.Placement.Proctor;
+using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Monitoring;

@@ -1,3 +1,5 @@
+using Crux.Scheduling;
+
 namespace Crux.Placement;
 
 /// <summary>Splits a <see cref="PlacementState"/> into messages of bounded size, which merge back into it.</summary>

@@ -1,6 +1,6 @@
 using Crux.Cli.Dashboard;
-using Crux.Placement;
-using Crux.Placement.Muster;
+using Crux.Intent;
+using Crux.Intent.Muster;
 
 namespace Crux.Cli.Tests;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text;
-using Crux.Placement.Overlay;
+using Crux.Overlay;
 
 namespace Crux.Daemon.Tests;
 

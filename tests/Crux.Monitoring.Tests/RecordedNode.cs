@@ -1,6 +1,6 @@
 using Crux.Listening;
-using Crux.Placement;
 using Crux.Protos;
+using Crux.Scheduling;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;

@@ -1,9 +1,11 @@
+using Crux.Intent.Lists;
 using Crux.Khan.Planning;
 using Crux.Node;
 using Crux.Picket;
 using Crux.Placement.Dean;
-using Crux.Placement.Lists;
 using Crux.Placement.Tests.Simulation;
+using Crux.Scheduling;
+using Crux.Scheduling.Dean;
 using Google.Protobuf;
 
 namespace Crux.Placement.Tests;

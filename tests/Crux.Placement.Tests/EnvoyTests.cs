@@ -1,7 +1,7 @@
-using Crux.Placement.Envoy;
-using Crux.Placement.Lists;
+using Crux.Intent;
 using Crux.Placement.Tests.Simulation;
 using Crux.Protos.Apps;
+using Crux.Scheduling.Envoys;
 
 namespace Crux.Placement.Tests;
 

@@ -1,13 +1,15 @@
+using Crux.Intent;
+using Crux.Intent.Hordes;
+using Crux.Intent.Lists;
+using Crux.Intent.Muster;
 using Crux.Khan;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Trust;
 using Crux.Node.Security;
-using Crux.Placement.Dean;
-using Crux.Placement.Hordes;
-using Crux.Placement.Lists;
-using Crux.Placement.Muster;
-using Crux.Placement.Proctor;
 using Crux.Placement.Tests.Simulation;
+using Crux.Scheduling;
+using Crux.Scheduling.Dean;
+using Crux.Scheduling.Proctor;
 
 namespace Crux.Placement.Tests;
 

@@ -1,7 +1,9 @@
 using System.Globalization;
-using Crux.Placement.Jobs;
-using Crux.Placement.Lists;
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
 using Crux.Placement.Tests.Simulation;
+using Crux.Scheduling.Jobs;
 
 namespace Crux.Placement.Tests;
 
@@ -75,7 +77,7 @@ public sealed class JobTests
     public void A_nightly_job_runs_once_on_the_days_when_clocks_change_and_once_after_an_outage(string start, int outageDays, string expected)
     {
         var job = AppliedList.Of(SimulatedFlock.Body("every \"0 2 * * *\" in \"Europe/Berlin\" run web1")).Services[0];
-        var (intent, began) = (new Intent(), DateTimeOffset.Parse(start, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal));
+        var (intent, began) = (new IntentSnapshot(), DateTimeOffset.Parse(start, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal));
         foreach (var now in Enumerable.Range(0, 3 * 24 * 60).Select(minute => began.AddDays(outageDays).AddMinutes(minute)).Prepend(began))
         {
             var record = JobCalendar.Advance(job, intent, now.ToUnixTimeMilliseconds()).Record;

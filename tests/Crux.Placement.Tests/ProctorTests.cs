@@ -1,7 +1,8 @@
+using Crux.Intent;
 using Crux.Node.Security;
-using Crux.Placement.Lists;
-using Crux.Placement.Proctor;
 using Crux.Placement.Tests.Simulation;
+using Crux.Scheduling;
+using Crux.Scheduling.Proctor;
 
 namespace Crux.Placement.Tests;
 

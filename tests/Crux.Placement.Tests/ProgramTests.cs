@@ -1,9 +1,12 @@
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
 using Crux.Node.Systems;
 using Crux.Placement.Commands;
-using Crux.Placement.Lists;
 using Crux.Placement.Tests.Simulation;
+using Crux.Scheduling;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -50,7 +53,7 @@ public sealed class ProgramTests
     [InlineData("volume data at \"/data\"", "give the program ${volume.data}")]
     [InlineData("image", "web1_1 is not an image")]
     public void A_list_that_could_not_work_is_refused(string setting, string reason) =>
-        Assert.Contains(reason, new Intent().FindConflict(AppliedList.Of(new ListBody(SimulatedFlock.Body($"run web1 {{ {setting} }}")) { Templates = { ["t"] = "${all.web1}" } })), StringComparison.Ordinal);
+        Assert.Contains(reason, new IntentSnapshot().FindConflict(AppliedList.Of(new ListBody(SimulatedFlock.Body($"run web1 {{ {setting} }}")) { Templates = { ["t"] = "${all.web1}" } })), StringComparison.Ordinal);
 
     [Fact]
     public void Nodes_without_crun_get_no_container_and_the_rule_says_so()

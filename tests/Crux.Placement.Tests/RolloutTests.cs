@@ -1,8 +1,10 @@
+using Crux.Intent;
+using Crux.Intent.Lists;
 using Crux.Machines.Registry;
 using Crux.Node.Security;
 using Crux.Picket;
-using Crux.Placement.Lists;
 using Crux.Placement.Tests.Simulation;
+using Crux.Scheduling;
 
 namespace Crux.Placement.Tests;
 

@@ -1,4 +1,4 @@
-using Crux.Placement.Lists;
+using Crux.Intent;
 using Crux.Placement.Tests.Simulation;
 
 namespace Crux.Placement.Tests;

@@ -1,12 +1,14 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using Crux.Intent;
+using Crux.Intent.Hordes;
+using Crux.Intent.Lists;
 using Crux.Node.Security;
 using Crux.Node.Systems;
 using Crux.Placement;
-using Crux.Placement.Hordes;
-using Crux.Placement.Lists;
 using Crux.Protos;
+using Crux.Scheduling;
 using Crux.Store.Wire;
 using Crux.System.Tests.Lab;
 using Google.Protobuf;

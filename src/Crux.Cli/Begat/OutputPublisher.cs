@@ -1,4 +1,5 @@
 using Crux.Cli.Files;
+using Crux.Intent.Muster;
 using Crux.Placement.Muster;
 
 namespace Crux.Cli.Begat;

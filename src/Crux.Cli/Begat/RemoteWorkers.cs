@@ -5,6 +5,7 @@ using Crux.Begat.Rules;
 using Crux.Begat.Storage;
 using Crux.Cli.Placement;
 using Crux.Placement;
+using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Cli.Begat;

@@ -1,11 +1,11 @@
 using Crux.Cli.Files;
 using Crux.Cli.Placement;
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Muster;
 using Crux.Khan;
 using Crux.Khan.Model;
 using Crux.Node.Systems;
-using Crux.Placement;
-using Crux.Placement.Lists;
-using Crux.Placement.Muster;
 
 namespace Crux.Cli.Dashboard;
 

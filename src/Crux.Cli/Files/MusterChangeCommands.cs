@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Crux.Cli.Text;
+using Crux.Intent.Muster;
 using Crux.Placement.Muster;
 using Google.Protobuf;
 

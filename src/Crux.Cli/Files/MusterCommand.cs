@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Text;
+using Crux.Intent.Muster;
 using Crux.Pastiche;
 using Crux.Placement.Muster;
 using Crux.Protos;

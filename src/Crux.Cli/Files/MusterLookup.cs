@@ -1,5 +1,6 @@
+using Crux.Intent.Hordes;
+using Crux.Intent.Muster;
 using Crux.Node.Systems;
-using Crux.Placement.Hordes;
 using Crux.Placement.Muster;
 using Grpc.Core;
 

@@ -1,4 +1,4 @@
-using Crux.Placement.Muster;
+using Crux.Intent.Muster;
 
 namespace Crux.Cli.Files;
 

@@ -1,5 +1,6 @@
 using Crux.Cli.Images;
 using Crux.Cli.Text;
+using Crux.Intent.Muster;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
 using Crux.Node.Systems;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Text;
-using Crux.Placement.Hordes;
+using Crux.Intent.Hordes;
 
 namespace Crux.Cli.Hordes;
 

@@ -2,8 +2,8 @@ using System.CommandLine;
 using Crux.Cli.Commands;
 using Crux.Cli.Manifests;
 using Crux.Cli.Text;
+using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
-using Crux.Placement.Hordes;
 using Grpc.Core;
 
 namespace Crux.Cli.Hordes;

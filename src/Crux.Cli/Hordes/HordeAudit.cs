@@ -1,7 +1,7 @@
 using Crux.Cli.Files;
 using Crux.Cli.Json;
 using Crux.Cli.Text;
-using Crux.Placement.Hordes;
+using Crux.Hordes;
 using Grpc.Core;
 
 namespace Crux.Cli.Hordes;

@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Crux.Cli.Files;
+using Crux.Hordes;
+using Crux.Intent.Hordes;
 using Crux.Node.Systems;
-using Crux.Placement.Hordes;
 using Google.Protobuf;
 using Grpc.Core;
 

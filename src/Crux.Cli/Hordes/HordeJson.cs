@@ -1,4 +1,5 @@
-using Crux.Placement.Hordes;
+using Crux.Hordes;
+using Crux.Intent.Hordes;
 
 namespace Crux.Cli.Hordes;
 

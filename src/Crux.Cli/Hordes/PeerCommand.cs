@@ -2,9 +2,10 @@ using System.CommandLine;
 using System.Security.Cryptography;
 using Crux.Cli.Manifests;
 using Crux.Cli.Text;
+using Crux.Hordes;
+using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Trust;
-using Crux.Placement.Hordes;
 using Google.Protobuf;
 using Grpc.Core;
 

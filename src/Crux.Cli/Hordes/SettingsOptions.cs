@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using Crux.Intent.Hordes;
 using Crux.Khan;
-using Crux.Placement.Hordes;
 
 namespace Crux.Cli.Hordes;
 

@@ -1,6 +1,6 @@
 using Crux.Cli.Text;
-using Crux.Placement;
-using Crux.Placement.Hordes;
+using Crux.Intent;
+using Crux.Intent.Hordes;
 
 namespace Crux.Cli.Hordes;
 

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using Crux.Cli.Files;
+using Crux.Intent.Lists;
+using Crux.Intent.Muster;
 using Crux.Pastiche;
 using Crux.Picket.Containers;
-using Crux.Placement.Lists;
-using Crux.Placement.Muster;
 
 namespace Crux.Cli.Images;
 

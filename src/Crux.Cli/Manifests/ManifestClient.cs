@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Crux.Cli.Files;
 using Crux.Cli.Info;
-using Crux.Placement.Hordes;
+using Crux.Intent.Hordes;
 using Crux.Store.Manifests;
 using Crux.Store.Wire;
 using Google.Protobuf;

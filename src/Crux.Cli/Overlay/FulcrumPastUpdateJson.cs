@@ -1,4 +1,4 @@
-using Crux.Placement.Overlay;
+using Crux.Overlay;
 
 namespace Crux.Cli.Overlay;
 

@@ -1,6 +1,6 @@
 using Crux.Cli.Files;
 using Crux.Cli.Text;
-using Crux.Placement.Overlay;
+using Crux.Overlay;
 using Grpc.Core;
 
 namespace Crux.Cli.Overlay;

@@ -1,5 +1,5 @@
 using Crux.Cli.Text;
-using Crux.Placement.Overlay;
+using Crux.Overlay;
 
 namespace Crux.Cli.Overlay;
 

@@ -1,8 +1,9 @@
 using Crux.Cli.Files;
+using Crux.Intent.Muster;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
+using Crux.Overlay;
 using Crux.Placement.Muster;
-using Crux.Placement.Overlay;
 using Google.Protobuf;
 
 namespace Crux.Cli.Overlay;

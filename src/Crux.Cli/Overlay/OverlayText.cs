@@ -1,7 +1,7 @@
 using System.Globalization;
 using Crux.Cli.Placement;
 using Crux.Cli.Text;
-using Crux.Placement.Overlay;
+using Crux.Overlay;
 
 namespace Crux.Cli.Overlay;
 

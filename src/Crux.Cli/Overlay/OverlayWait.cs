@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Crux.Cli.Files;
 using Crux.Cli.Text;
-using Crux.Placement.Overlay;
+using Crux.Overlay;
 using Grpc.Core;
 
 namespace Crux.Cli.Overlay;

@@ -1,7 +1,8 @@
 using System.CommandLine;
+using Crux.Intent.Lists;
 using Crux.Node.Systems;
 using Crux.Placement;
-using Crux.Placement.Lists;
+using Crux.Scheduling;
 using Google.Protobuf;
 
 namespace Crux.Cli.Placement;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Crux.Placement;
+using Crux.Scheduling;
 using Google.Protobuf;
 
 namespace Crux.Cli.Placement;

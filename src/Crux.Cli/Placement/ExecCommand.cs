@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Crux.Placement;
+using Crux.Scheduling;
+using Crux.Scheduling.Dean;
 
 namespace Crux.Cli.Placement;
 
@@ -56,6 +58,6 @@ internal static class ExecCommand
         return PlacementText.InOrder(state.Instances).OrderBy(it => it.Outdated).FirstOrDefault(it => it.Status.Pid != 0 && it.State != InstanceStates.Unknown && IsMeant(it.Status.Id))
             ?? throw new Failure(ExitCode.No, $"No instance of '{name}' has a running process. See 'crux ps {service}'. {state.Unavailable}".TrimEnd());
 
-        bool IsMeant(string id) => id.StartsWith(prefix, StringComparison.Ordinal) || id.StartsWith(Crux.Placement.Dean.LocalList.IdPrefix + prefix, StringComparison.Ordinal);
+        bool IsMeant(string id) => id.StartsWith(prefix, StringComparison.Ordinal) || id.StartsWith(LocalIds.Prefix + prefix, StringComparison.Ordinal);
     }
 }

@@ -1,4 +1,4 @@
-using Crux.Placement;
+using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;
 

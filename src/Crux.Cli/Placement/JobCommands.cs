@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Crux.Cli.Text;
+using Crux.Intent;
 using Crux.Placement;
+using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;
 

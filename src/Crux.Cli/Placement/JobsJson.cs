@@ -1,5 +1,6 @@
 using Crux.Cli.Text;
-using Crux.Placement;
+using Crux.Intent;
+using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;
 

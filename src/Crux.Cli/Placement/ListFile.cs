@@ -1,8 +1,10 @@
 using Crux.Cli.Files;
 using Crux.Cli.Images;
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Muster;
 using Crux.Khan;
 using Crux.Placement;
-using Crux.Placement.Lists;
 using Crux.Placement.Muster;
 using Crux.Store;
 

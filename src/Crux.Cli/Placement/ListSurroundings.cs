@@ -1,6 +1,6 @@
 using Crux.Khan;
 using Crux.Khan.Model;
-using Crux.Placement.Lists;
+using Crux.Placement;
 
 namespace Crux.Cli.Placement;
 

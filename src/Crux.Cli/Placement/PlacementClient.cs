@@ -1,5 +1,6 @@
 using Crux.Cli.Files;
 using Crux.Placement;
+using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Cli.Placement;

@@ -1,5 +1,5 @@
 using Crux.Cli.Text;
-using Crux.Placement;
+using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Crux.Cli.Hordes;
 using Crux.Cli.Text;
-using Crux.Placement;
+using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;
 

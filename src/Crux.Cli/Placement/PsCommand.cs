@@ -1,5 +1,6 @@
 using System.CommandLine;
-using Crux.Placement;
+using Crux.Intent;
+using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;
 

@@ -1,7 +1,9 @@
 using System.Text;
 using Crux.Cli.Text;
+using Crux.Intent;
 using Crux.Placement;
-using Crux.Placement.Rollouts;
+using Crux.Scheduling;
+using Crux.Scheduling.Rollouts;
 using Grpc.Core;
 
 namespace Crux.Cli.Placement;

@@ -1,5 +1,6 @@
-using Crux.Placement;
-using Crux.Placement.Rollouts;
+using Crux.Intent;
+using Crux.Scheduling;
+using Crux.Scheduling.Rollouts;
 
 namespace Crux.Cli.Placement;
 

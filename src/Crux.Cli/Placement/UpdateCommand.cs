@@ -1,10 +1,13 @@
 using System.CommandLine;
 using Crux.Cli.Files;
 using Crux.Cli.Overlay;
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Muster;
 using Crux.Node.Systems;
 using Crux.Placement;
-using Crux.Placement.Lists;
 using Crux.Placement.Muster;
+using Crux.Scheduling;
 using Google.Protobuf;
 
 namespace Crux.Cli.Placement;

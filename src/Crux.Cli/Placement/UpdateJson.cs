@@ -1,6 +1,7 @@
 using Crux.Cli.Text;
-using Crux.Placement;
-using Crux.Placement.Rollouts;
+using Crux.Intent;
+using Crux.Scheduling;
+using Crux.Scheduling.Rollouts;
 
 namespace Crux.Cli.Placement;
 

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Crux.Cli.Overlay;
+using Crux.Intent;
 using Crux.Placement;
-using Crux.Placement.Rollouts;
+using Crux.Scheduling;
+using Crux.Scheduling.Rollouts;
 
 namespace Crux.Cli.Placement;
 

@@ -2,7 +2,8 @@ using System.CommandLine;
 using System.Diagnostics;
 using Crux.Cli.Text;
 using Crux.Placement;
-using Crux.Placement.Volumes;
+using Crux.Scheduling;
+using Crux.Scheduling.Volumes;
 
 namespace Crux.Cli.Placement;
 

@@ -1,5 +1,5 @@
-using Crux.Placement;
-using Crux.Placement.Volumes;
+using Crux.Scheduling;
+using Crux.Scheduling.Volumes;
 
 namespace Crux.Cli.Placement;
 

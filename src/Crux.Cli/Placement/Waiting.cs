@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Crux.Cli.Files;
 using Crux.Cli.Text;
 using Crux.Placement;
+using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Cli.Placement;

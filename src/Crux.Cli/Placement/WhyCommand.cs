@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Text;
-using Crux.Placement;
+using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;
 

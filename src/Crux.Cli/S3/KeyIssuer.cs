@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using Crux.Cli.Files;
+using Crux.Intent.Muster;
 using Crux.Node.Security;
 using Crux.Node.Systems;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Keys;
-using Crux.Placement.Muster;
 using Google.Protobuf;
 
 namespace Crux.Cli.S3;

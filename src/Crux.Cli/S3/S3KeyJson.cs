@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Crux.Cli.Text;
+using Crux.Intent.Muster;
 using Crux.Pastiche.S3;
-using Crux.Placement.Muster;
 
 namespace Crux.Cli.S3;
 

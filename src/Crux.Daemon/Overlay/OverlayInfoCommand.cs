@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Crux.Node;
-using Crux.Placement.Overlay;
+using Crux.Overlay;
 
 namespace Crux.Daemon.Overlay;
 

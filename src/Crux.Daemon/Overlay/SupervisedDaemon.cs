@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.IO.Pipes;
-using Crux.Placement.Overlay;
+using Crux.Overlay;
 using Microsoft.Extensions.Hosting.Systemd;
 
 namespace Crux.Daemon.Overlay;

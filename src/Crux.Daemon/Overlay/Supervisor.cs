@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using Crux.Daemon.Run;
 using Crux.Node;
-using Crux.Placement.Overlay;
+using Crux.Overlay;
 using Microsoft.Extensions.Hosting.Systemd;
 
 namespace Crux.Daemon.Overlay;

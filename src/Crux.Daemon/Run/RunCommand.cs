@@ -5,9 +5,8 @@ using Crux.Monitoring;
 using Crux.Monitoring.Logging;
 using Crux.Node;
 using Crux.Node.Systems;
-using Crux.Placement;
+using Crux.Overlay;
 using Crux.Placement.Dean;
-using Crux.Placement.Overlay;
 using Crux.Services.Operator;
 using Microsoft.Extensions.Hosting.Systemd;
 

@@ -1,7 +1,6 @@
 using Crux.Monitoring;
 using Crux.Node;
 using Crux.Node.Security;
-using Crux.Placement;
 using Crux.Services.Operator;
 using Crux.Store;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,5 @@
+using Crux.Intent;
 using Crux.Picket;
-using Crux.Placement;
 
 namespace Crux.Monitoring.Events;
 

@@ -1,3 +1,4 @@
+using Crux.Intent;
 using Crux.Node.Systems;
 using Crux.Placement;
 using Grpc.Core;

@@ -1,6 +1,6 @@
 using Crux.Monitoring.Events;
 using Crux.Node.Systems;
-using Crux.Placement;
+using Crux.Placement.Proctor;
 using Crux.Services.Operator;
 using Crux.Store;
 using Grpc.Core;

@@ -1,10 +1,11 @@
 using System.Diagnostics.Metrics;
+using Crux.Intent;
 using Crux.Monitoring.Surveys;
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket;
-using Crux.Placement;
-using Crux.Placement.Rollouts;
+using Crux.Scheduling;
+using Crux.Scheduling.Rollouts;
 using Crux.Store;
 
 namespace Crux.Monitoring.Telemetry;

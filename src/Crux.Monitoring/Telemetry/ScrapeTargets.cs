@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using Crux.Placement;
+using Crux.Scheduling;
 
 namespace Crux.Monitoring.Telemetry;
 

@@ -1,4 +1,4 @@
-using Crux.Placement.Lists;
+using Crux.Intent.Lists;
 
 namespace Crux.Placement.Commands;
 

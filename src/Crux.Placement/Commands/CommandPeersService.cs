@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Crux.Node.Systems;
 using Crux.Picket;
-using Crux.Placement.Hordes;
 using Crux.Store;
 using Grpc.Core;
 

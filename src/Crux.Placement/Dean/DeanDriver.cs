@@ -1,9 +1,11 @@
+using Crux.Intent.Lists;
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket;
-using Crux.Placement.Envoy;
-using Crux.Placement.Lists;
-using Crux.Placement.Proctor;
+using Crux.Scheduling;
+using Crux.Scheduling.Dean;
+using Crux.Scheduling.Envoys;
+using Crux.Scheduling.Leases;
 using Crux.Store.Manifests;
 
 namespace Crux.Placement.Dean;

@@ -1,9 +1,11 @@
+using Crux.Intent.Lists;
 using Crux.Khan.Planning;
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket;
 using Crux.Placement.Commands;
-using Crux.Placement.Lists;
+using Crux.Scheduling;
+using Crux.Scheduling.Dean;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;

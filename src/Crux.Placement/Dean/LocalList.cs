@@ -1,17 +1,17 @@
+using Crux.Intent.Lists;
 using Crux.Khan;
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
 using Crux.Node;
 using Crux.Picket;
-using Crux.Placement.Lists;
+using Crux.Scheduling;
+using Crux.Scheduling.Dean;
 
 namespace Crux.Placement.Dean;
 
 /// <summary>The node's own list, from <c>fulcrum run --list</c>. It needs no flock and no signature, so it can only run installed programs.</summary>
 public sealed class LocalList
 {
-    /// <summary>No id of proctor's starts so, since no service's name does.</summary>
-    public const string IdPrefix = "crux.local.";
     private const int DigestDigits = 12;
 
     private readonly Dictionary<string, ListedService> _services;
@@ -45,8 +45,6 @@ public sealed class LocalList
         return errors.Count == 0 ? new LocalList(services) : throw new NodeStartException(string.Join('\n', errors.Select(error => error.Render(path, text))));
     }
 
-    internal static bool Owns(string id) => id.StartsWith(IdPrefix, StringComparison.Ordinal);
-
     /// <summary>The instances that the list asks of this node, and a warning for each service that doesn't fit.</summary>
     internal (List<WantedInstance> Instances, List<string> Warnings) Plan(PlanNode node)
     {
@@ -60,5 +58,5 @@ public sealed class LocalList
         List<(string, int)> AfterOf(Service service) => [.. service.After.Select(it => (it.Service, it.Needed(wanted.GetValueOrDefault(it.Service))))];
     }
 
-    private InstanceSpec SpecOf(Slot slot) => _services[slot.Service].SpecFor($"{IdPrefix}{slot.Service}.{slot.Index}.{_services[slot.Service].Digest[..DigestDigits]}", slot.Index);
+    private InstanceSpec SpecOf(Slot slot) => _services[slot.Service].SpecFor($"{LocalIds.Prefix}{slot.Service}.{slot.Index}.{_services[slot.Service].Digest[..DigestDigits]}", slot.Index);
 }

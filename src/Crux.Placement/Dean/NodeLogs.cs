@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Crux.Intent;
 using Crux.Node.Systems;
 using Crux.Picket;
 using Google.Protobuf;
@@ -17,7 +18,7 @@ internal static class NodeLogs
         HashSet<string>? seen = null;
         await foreach (var statuses in node.Get<IPicket>().WatchAsync(cancellationToken))
         {
-            var matching = statuses.Where(status => request.Service == status.Instance || request.Service == InstanceStates.ApiOf(status.Instance)).ToList();
+            var matching = statuses.Where(status => request.Service == status.Instance || request.Service == ServiceNames.ApiOf(status.Instance)).ToList();
             foreach (var status in matching.OrderBy(status => status.Index).ThenBy(status => status.StartedUnixMs))
             {
                 if (seen is null ? request.IncludeStopped || status.Phase != InstancePhase.Stopped : !seen.Contains(status.Id))

@@ -1,5 +1,6 @@
 using Crux.Node.Systems;
 using Crux.Picket;
+using Crux.Scheduling;
 using Crux.Store;
 using Grpc.Core;
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Crux.Machines.Registry;
 using Crux.Node.Systems;
 using Crux.Pastiche;
+using Crux.Scheduling;
 
 namespace Crux.Placement.Dean;
 

@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using Crux.Node.Security;
+using Crux.Scheduling;
+using Crux.Scheduling.Dean;
 using Google.Protobuf;
 
 namespace Crux.Placement.Dean;

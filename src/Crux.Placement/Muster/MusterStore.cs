@@ -1,7 +1,8 @@
+using Crux.Intent.Hordes;
+using Crux.Intent.Muster;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
 using Crux.Pastiche;
-using Crux.Placement.Hordes;
 using Crux.Store;
 using Google.Protobuf;
 using Grpc.Core;
@@ -75,7 +76,7 @@ internal sealed class MusterStore(IGroupInfo info, PasticheSystem pastiche, Node
 
     public string FullNameOf(MusterRecord record) => HordeNames.Qualify(MusterRules.HordeOf(record, node.Facts.FlockId), record.Instance);
 
-    private HordeAuthority Hordes => (node.Operators.Hordes as HordeSystem)?.Mirror.Current ?? new(HordeBook.Empty, node.Facts.FlockId, node.Operators.RoleOf);
+    private HordeAuthority Hordes => (node.Operators.Hordes as IHordeRecords)?.Current ?? new(HordeBook.Empty, node.Facts.FlockId, node.Operators.RoleOf);
 
     private Func<Id128, OperatorRole> PublishersOf(MusterRecord record) => record.Horde == node.Facts.Group ? node.Operators.RoleOf : Hordes.RolesIn(record.Horde, HordeRights.Publish);
 

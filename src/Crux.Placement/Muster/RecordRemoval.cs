@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Crux.Intent.Muster;
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Store;

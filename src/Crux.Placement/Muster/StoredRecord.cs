@@ -1,3 +1,4 @@
+using Crux.Intent.Muster;
 using Crux.Node.Systems;
 using Crux.Store;
 

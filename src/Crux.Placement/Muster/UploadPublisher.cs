@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Crux.Intent.Muster;
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Pastiche.Archives;

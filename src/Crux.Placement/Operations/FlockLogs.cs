@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Crux.Node.Systems;
 using Crux.Placement.Dean;
+using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Placement.Operations;

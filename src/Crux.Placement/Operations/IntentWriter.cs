@@ -1,9 +1,11 @@
 using System.Text;
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
-using Crux.Placement.Lists;
 using Crux.Placement.Muster;
-using Crux.Placement.Rollouts;
-using Crux.Placement.Volumes;
+using Crux.Scheduling;
+using Crux.Scheduling.Volumes;
 using Crux.Store;
 using Crux.Store.Manifests;
 using Google.Protobuf;
@@ -21,9 +23,9 @@ internal sealed class IntentWriter(NodeContext node)
 
     private readonly IGroupInfo _store = node.Get<IGroupInfo>();
 
-    public async Task<Intent> ReadAsync(CancellationToken cancellationToken) => Intent.Of(await ListAsync(cancellationToken));
+    public async Task<IntentSnapshot> ReadAsync(CancellationToken cancellationToken) => IntentSnapshot.Of(await ListAsync(cancellationToken));
 
-    public string? FindProblem(AppliedList list, Intent intent) => Signatures.Of(node).With(intent.Hordes).CheckList(list);
+    public string? FindProblem(AppliedList list, IntentSnapshot intent) => Signatures.Of(node).With(intent.Hordes).CheckList(list);
 
     public Task<IntentReply> ApplyAsync(byte[] document, CancellationToken cancellationToken)
     {
@@ -36,7 +38,7 @@ internal sealed class IntentWriter(NodeContext node)
         var (document, intent) = (new Document(raw), await ReadAsync(cancellationToken));
         if ((document.Update is null ? "it is malformed" : Signatures.Of(node).With(intent.Hordes).CheckArtifact(document)) is { } unsigned)
             throw PlacementFault.Refused($"The update is refused: {unsigned}. See 'crux operator list' for who may update services.");
-        var service = Find(intent, InstanceStates.ApiOf(document.Update!.Artifact.Instance));
+        var service = Find(intent, ServiceNames.ApiOf(document.Update!.Artifact.Instance));
         if (service.With(document, intent.Manifests.GetValueOrDefault(service.Name)).Problem is { } problem)
             throw PlacementFault.Refused($"The update is refused: {problem}.");
         var warnings = await new HordeAdmission(node).AdmitAsync(service.Horde, [service.With(document, manifest: null)], intent, cancellationToken);
@@ -93,7 +95,7 @@ internal sealed class IntentWriter(NodeContext node)
     public async Task<IntentReply> GetRevisionAsync(string name, CancellationToken cancellationToken)
     {
         var listing = await ListAsync(cancellationToken);
-        var service = Find(Intent.Of(listing), name);
+        var service = Find(IntentSnapshot.Of(listing), name);
         var published = await _store.ListAsync($"{IntentKeys.Muster}{(service.Horde.Length > 0 ? service.Horde : node.Facts.Group)}/{HordeNames.LocalOf(service.Name)}/", cancellationToken);
         return new IntentReply { Revision = listing.Entries.Concat(published.Entries).Max(entry => entry.Revision) };
     }
@@ -143,11 +145,11 @@ internal sealed class IntentWriter(NodeContext node)
 
     public Task<IntentReply> RebalanceAsync(CancellationToken cancellationToken) => WriteAsync(IntentKeys.Rebalance, [], cancellationToken);
 
-    private static ListedService Find(Intent intent, string name) => intent.Services.FirstOrDefault(it => it.Name == name || it.Instance == name)
+    private static ListedService Find(IntentSnapshot intent, string name) => intent.Services.FirstOrDefault(it => it.Name == name || it.Instance == name)
         ?? throw PlacementFault.Refused($"No list runs '{name}'. 'crux lists' shows what the lists run.");
 
     // After an update, a revert or a refusal, applying the same list again is a change.
-    private static bool RunsAsListed(Intent intent, AppliedList list) => list.Services.All(service =>
+    private static bool RunsAsListed(IntentSnapshot intent, AppliedList list) => list.Services.All(service =>
         intent.Updates.GetValueOrDefault(service.Name)?.Update?.List != list.Document?.Hash
         && intent.Rollouts.GetValueOrDefault(service.Name)?.Record is null or { Overruled: false, Refusal: "", Requested.Artifact: "" });
 
@@ -165,7 +167,7 @@ internal sealed class IntentWriter(NodeContext node)
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             var listing = await ListAsync(cancellationToken);
-            var before = Intent.Of(listing);
+            var before = IntentSnapshot.Of(listing);
             var old = before.Lists.GetValueOrDefault(name);
             if (list is null && old is null)
                 throw PlacementFault.Refused($"There is no list '{name}'. 'crux lists' shows them.");

@@ -1,6 +1,8 @@
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
-using Crux.Placement.Lists;
-using Crux.Placement.Rollouts;
+using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Placement.Operations;
@@ -38,7 +40,7 @@ internal sealed class PlacementsService(NodeContext node) : Placements.Placement
     public override async Task GetLists(GetListsRequest request, IServerStreamWriter<ListState> responseStream, ServerCallContext context)
     {
         var catalog = new Catalog(await _intent.ReadAsync(context.CancellationToken), Signatures.Of(node));
-        foreach (var list in catalog.Intent.Lists.Values.Where(list => request.Name.Length == 0 ? InstanceStates.IsIn(request.Horde, list.Name) : list.Name == request.Name))
+        foreach (var list in catalog.Intent.Lists.Values.Where(list => request.Name.Length == 0 ? ServiceNames.IsIn(request.Horde, list.Name) : list.Name == request.Name))
         {
             var state = new ListState
             {

@@ -1,5 +1,6 @@
 using Crux.Node.Systems;
 using Crux.Placement.Dean;
+using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Placement.Operations;

@@ -1,7 +1,7 @@
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
 using Crux.Pastiche;
-using Crux.Placement.Lists;
-using Crux.Placement.Rollouts;
 using Crux.Store.Manifests;
 
 namespace Crux.Placement.Operations;

@@ -1,3 +1,4 @@
+using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Placement.Proctor;

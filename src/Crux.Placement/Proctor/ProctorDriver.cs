@@ -1,7 +1,9 @@
+using Crux.Intent;
+using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
-using Crux.Placement.Envoy;
-using Crux.Placement.Hordes;
-using Crux.Placement.Lists;
+using Crux.Scheduling;
+using Crux.Scheduling.Envoys;
+using Crux.Scheduling.Proctor;
 using Crux.Store;
 using Grpc.Core;
 
@@ -143,12 +145,12 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
             Drop(gone);
         var alive = view.Size - view.UnnamedUnreachable - view.Members.Count(member => member.Status != MemberStatus.Alive);
         // A node whose daemon is being updated gets the longer grace of a member.
-        var restarting = node.Get<Overlay.OverlaySystem>().Restarting;
+        var restarting = node.Get<ProctorSystem>().FindRestarting();
         foreach (var (dean, share) in machine.Step(node.Clock.Now(), alive + (restarting is { } updated && !IsAlive(updated) ? 1 : 0), id => id == restarting || IsAlive(id)))
             _deans[dean].Send(share);
         // The leader keeps the peers of hordes up to date.
         if (!machine.Intent.Hordes.IsEmpty)
-            node.Get<HordeSystem>().Mirror.Start();
+            node.Get<IHordeRecords>().Follow();
         if (machine.Transaction is not null)
             _stepped.Set();
         if (machine.IsBalanced && machine.Planned.Rebalance != 0)
@@ -184,7 +186,7 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
             try
             {
                 if (!isCurrent)
-                    Publish(intent = Intent.Of(await store.ListAsync(IntentKeys.All, cancellationToken)));
+                    Publish(intent = IntentSnapshot.Of(await store.ListAsync(IntentKeys.All, cancellationToken)));
                 await foreach (var batch in store.WatchAsync(IntentKeys.All, intent.Revision, cancellationToken))
                     Publish(intent = intent.After(batch));
             }
@@ -197,7 +199,7 @@ internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IG
         }
     }
 
-    private void Publish(Intent intent)
+    private void Publish(IntentSnapshot intent)
     {
         lock (_gate)
             machine.Intent = intent;

@@ -1,4 +1,5 @@
 using Crux.Node.Systems;
+using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Placement.Proctor;

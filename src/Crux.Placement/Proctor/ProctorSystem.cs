@@ -1,12 +1,14 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
 using Crux.Node.Bootstrap;
 using Crux.Node.Systems;
-using Crux.Placement.Envoy;
-using Crux.Placement.Lists;
 using Crux.Placement.Muster;
 using Crux.Placement.Operations;
+using Crux.Scheduling.Proctor;
 using Crux.Services;
 using Crux.Store;
 using Crux.Store.Manifests;
@@ -32,6 +34,9 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
     public IReadOnlyList<ServiceDescriptor> OperatorServices => [Placements.Descriptor];
 
     public IReadOnlyList<ServiceDescriptor> ProcessServices => [Protos.Apps.Envoys.Descriptor];
+
+    /// <summary>Names the node whose daemon is being replaced. Its instances still run, although it may be missing from the view.</summary>
+    public Func<NodeId?> FindRestarting { get; set; } = () => null;
 
     /// <summary>Makes the system, and tells manifests and muster what the lists run.</summary>
     public static ProctorSystem Create(NodeContext node)
@@ -117,14 +122,14 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
         }
     }
 
-    private async Task<Intent?> TryRaiseEpochAsync(ulong floor, CancellationToken cancellationToken)
+    private async Task<IntentSnapshot?> TryRaiseEpochAsync(ulong floor, CancellationToken cancellationToken)
     {
         try
         {
             var listing = await _store.ListAsync(IntentKeys.All, cancellationToken);
             if (node.Clock.Now() >= node.View.FencedUntil)
                 return null;
-            var intent = Intent.Of(listing);
+            var intent = IntentSnapshot.Of(listing);
             var epoch = Math.Max(intent.Epoch, floor) + 1;
             var unchanged = new InfoCondition(IntentKeys.Epoch, listing.Entries.FirstOrDefault(entry => entry.Key == IntentKeys.Epoch)?.Revision ?? 0);
             var write = new InfoWrite(IntentKeys.Epoch, Encoding.ASCII.GetBytes(epoch.ToString(CultureInfo.InvariantCulture)));

@@ -1,6 +1,6 @@
 using System.Text;
+using Crux.Daemon;
 using Crux.Node.Tests.Systems;
-using Crux.Placement;
 using Crux.Store;
 
 namespace Crux.Cli.Tests.Begat;

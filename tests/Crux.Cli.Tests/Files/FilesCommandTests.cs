@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using Crux.Cli.Files;
+using Crux.Daemon;
 using Crux.Node.Tests.Systems;
 using Crux.Pastiche;
-using Crux.Placement;
 
 namespace Crux.Cli.Tests.Files;
 

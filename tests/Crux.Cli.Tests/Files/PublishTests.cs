@@ -1,8 +1,9 @@
 using Crux.Cli.Files;
+using Crux.Daemon;
+using Crux.Intent.Muster;
 using Crux.Node.Security;
 using Crux.Node.Systems;
 using Crux.Node.Tests.Systems;
-using Crux.Placement;
 using Crux.Placement.Muster;
 using Crux.Store;
 using Crux.System.Tests.Lab;

@@ -1,7 +1,8 @@
 using Crux.Cli.Hordes;
 using Crux.Cli.Tests.Manifests;
+using Crux.Hordes;
+using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
-using Crux.Placement.Hordes;
 using Crux.Protos.Apps;
 using Grpc.Core;
 

@@ -1,8 +1,8 @@
 using Crux.Cli.Tests.Manifests;
+using Crux.Daemon;
 using Crux.Monitoring;
 using Crux.Monitoring.Logging;
 using Crux.Node.Tests.Systems;
-using Crux.Placement;
 using Crux.Services.Operator;
 
 namespace Crux.Cli.Tests.Hordes;

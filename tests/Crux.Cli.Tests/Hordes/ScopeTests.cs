@@ -1,10 +1,12 @@
 using System.Text;
 using Crux.Cli.Tests.Manifests;
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Muster;
 using Crux.Node.Security;
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Placement;
-using Crux.Placement.Lists;
 using Crux.Placement.Muster;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;

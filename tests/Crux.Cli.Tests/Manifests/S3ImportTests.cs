@@ -1,7 +1,7 @@
 using System.Text;
 using Crux.Cli.Manifests;
+using Crux.Daemon;
 using Crux.Node.Tests.Systems;
-using Crux.Placement;
 
 namespace Crux.Cli.Tests.Manifests;
 

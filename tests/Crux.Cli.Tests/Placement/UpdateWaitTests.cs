@@ -1,5 +1,6 @@
 using Crux.Cli.Placement;
-using Crux.Placement;
+using Crux.Intent;
+using Crux.Scheduling;
 
 namespace Crux.Cli.Tests.Placement;
 

@@ -1,6 +1,6 @@
 using Crux.Cli.Placement;
-using Crux.Placement;
-using Crux.Placement.Volumes;
+using Crux.Scheduling;
+using Crux.Scheduling.Volumes;
 
 namespace Crux.Cli.Tests.Placement;
 

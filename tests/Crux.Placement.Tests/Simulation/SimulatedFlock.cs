@@ -1,12 +1,15 @@
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Muster;
+using Crux.Intent.Snapshots;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
 using Crux.Node.Systems;
 using Crux.Picket;
-using Crux.Placement.Dean;
-using Crux.Placement.Lists;
-using Crux.Placement.Muster;
-using Crux.Placement.Proctor;
-using Crux.Placement.Rollouts;
+using Crux.Scheduling;
+using Crux.Scheduling.Dean;
+using Crux.Scheduling.Leases;
+using Crux.Scheduling.Proctor;
 using Crux.Store;
 using Crux.Store.Manifests;
 using Google.Protobuf;
@@ -29,7 +32,7 @@ internal sealed class SimulatedFlock
     public SimulatedFlock(int nodes)
     {
         Nodes = [.. Enumerable.Range(1, nodes).Select(number => new SimulatedNode(number))];
-        Proctor = new ProctorMachine(1, new Intent(), Signatures, Now, UnixMsOf);
+        Proctor = new ProctorMachine(1, new IntentSnapshot(), Signatures, Now, UnixMsOf);
     }
 
     public static Signatures Signatures { get; } = new(FlockId, RoleOf);
@@ -105,7 +108,7 @@ internal sealed class SimulatedFlock
     public void ReplaceProctor() => Proctor = new ProctorMachine(Proctor.Epoch + 1, Proctor.Intent, Signatures, Now, UnixMsOf);
 
     public List<(SimulatedNode Node, InstanceStatus Status)> Running(string service) =>
-        [.. Nodes.SelectMany(node => node.Running.Where(status => InstanceStates.ApiOf(status.Instance) == service).Select(status => (node, status)))];
+        [.. Nodes.SelectMany(node => node.Running.Where(status => ServiceNames.ApiOf(status.Instance) == service).Select(status => (node, status)))];
 
     public int Serving(string service) => Running(service).Count(it => it.Status.Phase == InstancePhase.Serving);
 

@@ -1,6 +1,9 @@
+using Crux.Intent;
 using Crux.Machines.Registry;
 using Crux.Picket;
 using Crux.Placement.Dean;
+using Crux.Scheduling;
+using Crux.Scheduling.Dean;
 
 namespace Crux.Placement.Tests.Simulation;
 
@@ -70,7 +73,7 @@ internal sealed class SimulatedNode(int number)
         SentTicks = now.Ticks,
         Inventory = new NodeInventory { Name = Name, Rack = $"r{number % 2}", CpuMillis = 4_000, MemoryBytes = 1L << 30, Attributes = { ["arch"] = "x64" } },
         Instances = { Dean.Report().Select(report => new InstanceReport(report) { Calls = _calls.GetValueOrDefault(report.Status.Id)?.Clone() }) },
-        Views = { Dean.Duties.Watch.Select(service => RolloutWitness.ViewOf(service, Offers.Where(it => InstanceStates.ApiOf(it.Instance) == service).Select(it => it.Staging))) },
+        Views = { Dean.Duties.Watch.Select(service => RolloutWitness.ViewOf(service, Offers.Where(it => ServiceNames.ApiOf(it.Instance) == service).Select(it => it.Staging))) },
         Volumes = { Volumes.Select(id => new VolumeStatus { Id = id }) },
         Fetched = { Dean.Duties.Fetch.Where(_ => !IsFetchStuck).ToDictionary(sum => sum, _ => "") },
     };
@@ -108,7 +111,7 @@ internal sealed class SimulatedNode(int number)
             var refusal = ProgramOf(spec) == "missing" ? "No such program." : Refusal;
             if (refusal.Length == 0)
                 _processes[spec.Id] = (spec, new InstanceStatus { Id = spec.Id, Instance = spec.Instance, Index = spec.Index, Ports = { spec.Ports.ToDictionary(port => port.Name, port => port.Number) } }, Instant.Zero);
-            Volumes.UnionWith(spec.Volumes.Where(_ => refusal.Length == 0).Select(volume => $"{InstanceStates.ApiOf(spec.Instance)}.{spec.Index}.{volume.Name}"));
+            Volumes.UnionWith(spec.Volumes.Where(_ => refusal.Length == 0).Select(volume => $"{ServiceNames.ApiOf(spec.Instance)}.{spec.Index}.{volume.Name}"));
             Dean.Started(spec.Id, refusal, now);
         }
         foreach (var spec in Dean.WithNewFiles)

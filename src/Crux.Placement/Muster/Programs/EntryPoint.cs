@@ -1,3 +1,4 @@
+using Crux.Intent.Muster;
 using Crux.Pastiche;
 
 namespace Crux.Placement.Muster.Programs;

@@ -1,0 +1,41 @@
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
+using Crux.Placement.Muster;
+using Crux.Store;
+
+namespace Crux.Hordes.Scopes;
+
+/// <summary>The files that a horde's operators may read and run: what it has published or applied, and what they have just uploaded. Knowing a checksum is not enough.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class HordeFiles
+{
+    /// <summary>The oldest is forgotten. crux publishes a file right after its upload, through the same node.</summary>
+    private const int MaxUploads = 4_096;
+
+    private readonly OrderedDictionary<(string Horde, string Checksum), bool> _uploads = [];
+
+    public static IEnumerable<string> Of(ListArtifact? artifact) => artifact?.Layers.Prepend(artifact.Checksum) ?? [];
+
+    public void NoteUpload(string horde, string checksum)
+    {
+        lock (_uploads)
+        {
+            if (_uploads.TryAdd((horde, checksum), true) && _uploads.Count > MaxUploads)
+                _uploads.RemoveAt(0);
+        }
+    }
+
+    /// <summary>Fills <see cref="HordeCall.Files"/>.</summary>
+    public async Task ReadAsync(HordeCall call)
+    {
+        if (!call.IsGuest)
+            return;
+        var info = call.Node.Get<IGroupInfo>();
+        var published = (await info.ListAsync($"{StoredRecord.Prefix}{call.Horde}/", call.Cancellation)).Entries.Select(StoredRecord.Read).OfType<StoredRecord>();
+        var lists = IntentSnapshot.Of(await info.ListAsync(IntentKeys.Lists + call.Qualify(""), call.Cancellation)).Lists.Values;
+        call.Files.UnionWith(published.Select(it => ListFormat.ArtifactOf(it.Record)).Concat(lists.SelectMany(list => list.Body.Artifacts)).SelectMany(Of));
+        lock (_uploads)
+            call.Files.UnionWith(_uploads.Keys.Where(it => it.Horde == call.Horde).Select(it => it.Checksum));
+    }
+}

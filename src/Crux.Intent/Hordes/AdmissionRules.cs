@@ -1,0 +1,50 @@
+using Crux.Khan.Model;
+
+namespace Crux.Intent.Hordes;
+
+/// <summary>What a horde can deny or warn of. It does no IO.</summary>
+public static class AdmissionRules
+{
+    /// <summary>The modes of a rule.</summary>
+    public const string Allow = "allow", Warn = "warn", Deny = "deny";
+
+    internal const string OverQuota = "over-quota";
+
+    internal const string OtherPublishers = "other-publishers", Containers = "containers", AbsoluteExec = "absolute-exec", FixedPorts = "fixed-ports", NoLimits = "no-limits";
+
+    /// <summary>The names of the rules.</summary>
+    public static IReadOnlyList<string> All { get; } = [OverQuota, OtherPublishers, Containers, AbsoluteExec, FixedPorts, NoLimits];
+
+    /// <summary>The modes, the mildest first.</summary>
+    public static IReadOnlyList<string> Modes { get; } = [Allow, Warn, Deny];
+
+    /// <summary>A quota and a list of publishers are enforced by default. Everything else is allowed.</summary>
+    public static string ModeOf(HordeSettings settings, string rule) => settings.Rules.GetValueOrDefault(rule, rule is OverQuota or OtherPublishers ? Deny : Allow);
+
+    /// <summary>An amount of "cpu", "memory" or "instances" in words.</summary>
+    public static string Amount(string resource, long amount) => resource switch
+    {
+        "cpu" => FormattableString.Invariant($"{amount / 1e3:0.###}"),
+        "memory" => FormattableString.Invariant($"{amount / (double)(1 << 20):0.#}MiB"),
+        _ => $"{amount}",
+    };
+
+    internal static Resources? QuotaOf(HordeSettings settings) => new Resources(settings.CpuMillis, settings.MemoryBytes, settings.Instances) is var quota && quota != default ? quota : null;
+
+    /// <summary>The verdict on a change of what a horde asks for. One that is over its quota may still shrink.</summary>
+    internal static AdmissionVerdict Judge(HordeSettings settings, Resources before, Resources after)
+    {
+        QuotaUse[] uses =
+        [
+            new() { Resource = "cpu", Limit = settings.CpuMillis, Before = before.CpuMillis, After = after.CpuMillis },
+            new() { Resource = "memory", Limit = settings.MemoryBytes, Before = before.MemoryBytes, After = after.MemoryBytes },
+            new() { Resource = "instances", Limit = settings.Instances, Before = before.Instances, After = after.Instances },
+        ];
+        var exceeded = uses.Where(it => it.Limit > 0 && it.After > Math.Max(it.Limit, it.Before))
+            .Select(it => $"{it.Resource} would be {Amount(it.Resource, it.After)}, which is {Amount(it.Resource, it.After - it.Limit)} above the quota");
+        return new() { Quotas = { uses }, Violations = { exceeded.SelectMany(text => Report(settings, OverQuota, text)) } };
+    }
+
+    internal static IEnumerable<Violation> Report(HordeSettings settings, string rule, string text) =>
+        ModeOf(settings, rule) is not Allow and var mode ? [new Violation { Rule = rule, Denied = mode == Deny, Text = text }] : [];
+}

@@ -1,0 +1,26 @@
+namespace Crux.Intent.Hordes;
+
+/// <summary>The keys of hordes in group info.</summary>
+public static class HordeKeys
+{
+    /// <summary>In place of a horde's name in a grant.</summary>
+    public const string AllHordes = "*";
+
+    internal const string Prefix = IntentKeys.Prefix + "hordes/v1/";
+
+    /// <summary>Written with every change, so that each is checked against all before it.</summary>
+    internal const string Lock = Prefix + "lock";
+
+    internal const string Contacts = Prefix + "contacts/";
+
+    /// <summary>Where a record is stored.</summary>
+    public static string Of(HordeRecord record) => Prefix + record switch
+    {
+        { Node: { } node } => $"nodes/{node.NodeId}",
+        { Grant: { } grant } => $"operators/{record.Horde}/{grant.Name}",
+        { Peering: { } peering } => $"peers/{record.Horde}/{peering.Name}",
+        _ => $"settings/{record.Horde}",
+    };
+
+    internal static string ContactsOf(HordeRecord peering) => $"{Contacts}{peering.Horde}/{peering.Peering.Name}";
+}

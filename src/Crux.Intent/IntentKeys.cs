@@ -1,0 +1,58 @@
+namespace Crux.Intent;
+
+/// <summary>The keys of placement in group info.</summary>
+internal static class IntentKeys
+{
+    /// <summary>What proctor watches: placement, manifests and muster, at one revision.</summary>
+    public const string All = "crux/";
+
+    /// <summary>Followed by horde, api and instance.</summary>
+    public const string Muster = "crux/muster/";
+
+    public const string Prefix = "crux/placement/";
+
+    /// <summary>Followed by a list's name; the value is the signed list.</summary>
+    public const string Lists = Prefix + "lists/";
+
+    /// <summary>Written with every list, so that two lists that conflict can't be applied at the same time.</summary>
+    public const string ListsLock = Prefix + "lists-lock";
+
+    /// <summary>Followed by a node's id; the value is its name.</summary>
+    public const string Drains = Prefix + "drains/";
+
+    /// <summary>Followed by a service's name. Instances assigned before the key's revision are replaced.</summary>
+    public const string Restarts = Prefix + "restarts/";
+
+    /// <summary>Followed by a service's name; the value is a signed <see cref="UpdateBody"/>.</summary>
+    public const string Updates = Prefix + "updates/";
+
+    /// <summary>Followed by a service's name; the value is a <see cref="RolloutRecord"/>.</summary>
+    public const string Rollouts = Prefix + "rollouts/";
+
+    /// <summary>Followed by a job's name; the value is a <see cref="JobRecord"/>.</summary>
+    public const string Jobs = Prefix + "jobs/";
+
+    /// <summary>Followed by a job's name. A run begins after each new revision of the key.</summary>
+    public const string JobRequests = Prefix + "job-requests/";
+
+    /// <summary>Followed by a volume's id; the value is a <see cref="VolumeBinding"/>.</summary>
+    public const string Volumes = Prefix + "volumes/";
+
+    /// <summary>Written with each of proctor's changes to rollouts, jobs and volumes, so that a delayed one fails.</summary>
+    public const string RolloutsLock = Prefix + "rollouts-lock";
+
+    /// <summary>Followed by a hash: proctor's copy of a signed document that a rollout needs.</summary>
+    public const string Documents = Prefix + "documents/";
+
+    /// <summary>Followed by a service's name; the value is an <see cref="EnvoyRecord"/>.</summary>
+    public const string Envoys = Prefix + "envoys/";
+
+    /// <summary>Followed by a service's name. It exists until the changes that skip the envoy are done; a value that is not empty limits them to moves.</summary>
+    public const string Forced = Prefix + "forced/";
+
+    /// <summary>Exists while a rebalance is asked for.</summary>
+    public const string Rebalance = Prefix + "rebalance";
+
+    /// <summary>The current proctor's epoch, in decimal digits.</summary>
+    public const string Epoch = Prefix + "epoch";
+}

@@ -1,0 +1,47 @@
+using Crux.Khan;
+using Crux.Pastiche;
+using Crux.Store;
+
+namespace Crux.Intent.Lists;
+
+/// <summary>A list as group info holds it. Reading it does not check its signature.</summary>
+/// <param name="Problem">Why this daemon can't read it, as a clause; null if it can. Then it has no services.</param>
+internal sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<ListedService> Services, string? Problem)
+{
+    /// <summary>Null for the unsigned list of a preview.</summary>
+    public Document? Document { get; init; }
+
+    public long Revision { get; init; }
+
+    /// <summary>The writes that have pastiche delete its images, except those of <paramref name="successors"/>, once nothing else needs them.</summary>
+    public IEnumerable<InfoWrite> ReleaseImages(IEnumerable<ListedService> successors, DateTimeOffset now) =>
+        Services.SelectMany(service => service.OwnFiles).Except(successors.SelectMany(service => service.OwnFiles)).Select(sum => ReleasedFiles.Release(sum, now));
+
+    public static AppliedList Read(Document document) =>
+        document.Parse(ListBody.Parser) is { } body ? Of(body, document) : new("", new ListBody(), [], "it is not a signed list");
+
+    public static AppliedList Of(ListBody body, Document? document = null)
+    {
+        var name = HordeNames.Qualify(body.Horde, body.Name);
+        if (body.Version != ListFormat.VersionFor(body.Horde))
+            return Unreadable($"it has format {body.Version}, which this fulcrum doesn't know");
+        if (!NameRules.Holds(body.Name))
+            return Unreadable($"its name must be {NameRules.InWords}");
+        if (HordeNames.HordeOf(name) != body.Horde)
+            return Unreadable("its name can't have two dashes in a row, which mark a horde");
+        var khan = KhanList.Read(body.Source, body.Horde);
+        if (khan.Errors is [var error, ..])
+            return Unreadable($"this fulcrum finds an error on its line {error.Line}: {error.Message.TrimEnd('.')}");
+        var artifacts = body.Artifacts.Select(artifact => ListFormat.Qualify(body.Horde, artifact)).ToLookup(artifact => ServiceNames.ApiOf(artifact.Instance));
+        var services = new List<ListedService>();
+        foreach (var statement in khan.Services)
+        {
+            if (!ListedService.TryCreate(name, document, statement, artifacts[statement.Name].FirstOrDefault(), body.Templates, out var service, out var problem))
+                return Unreadable(problem);
+            services.Add(service);
+        }
+        return new(name, body, services, null) { Document = document };
+
+        AppliedList Unreadable(string problem) => new(name, body, [], problem) { Document = document };
+    }
+}

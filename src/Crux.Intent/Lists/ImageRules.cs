@@ -1,0 +1,23 @@
+using Crux.Khan.Model;
+
+namespace Crux.Intent.Lists;
+
+/// <summary>What follows for a statement from whether its program is a container image.</summary>
+internal static class ImageRules
+{
+    /// <summary>The attribute that a dean reports if its machine has crun.</summary>
+    public const string RuntimeAttribute = "crun";
+
+    private static readonly NodeSet Runtime = new NodeSet.Label(RuntimeAttribute) { Text = "a container needs crun, which is not installed" };
+
+    public static IReadOnlyList<NodeSet> NeedsOf(ListArtifact artifact) =>
+        artifact.Exec != ListFormat.ImageExec ? [] : [Runtime, new NodeSet.Comparison("arch", "==", [artifact.Arch]) { Text = $"the image is built for {artifact.Arch}, and the node's arch differs" }];
+
+    /// <summary>Why the statement can't run this artifact, with no full stop; null if it can.</summary>
+    public static string? FindProblem(Service service, ListArtifact artifact) =>
+        artifact.Exec == ListFormat.ImageExec ? null
+        : service.Program.Image is not null ? $"'{service.Name}' has an 'image' line, but {artifact.Instance} is not an image. Publish one, or remove the line"
+        : service.Program.Volumes.FirstOrDefault(volume => volume.Path.Length > 0).Name is { } volume ? $"'{service.Name}' is not a container, so its volume can't have 'at'. Remove that, and give the program ${{volume.{volume}}}"
+        : service.Program.Files.FirstOrDefault(file => file.Path[0] == '/').Path is { } path ? $"'{service.Name}' is not a container, so its file {path} needs a relative path. It is then in ${{dir}}"
+        : null;
+}

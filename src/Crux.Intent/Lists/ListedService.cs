@@ -1,0 +1,160 @@
+using System.Collections.ObjectModel;
+using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
+using Crux.Khan;
+using Crux.Khan.Model;
+using Crux.Pastiche;
+using Crux.Picket;
+using Google.Protobuf;
+
+namespace Crux.Intent.Lists;
+
+/// <summary>A statement of a list, joined with the artifact that it runs and with its manifest.</summary>
+internal sealed record ListedService
+{
+    private const int DigestBytes = 16;
+    private const int DefaultStopWithinMs = 10_000, DefaultCheckPeriodMs = 5_000;
+
+    private readonly Service _written;
+    private readonly InstanceSpec _spec;
+    private readonly IReadOnlyList<FileTemplate> _templates;
+
+    private ListedService(string list, Service written, IReadOnlyList<FileTemplate> templates, ListArtifact artifact, ServiceSources sources)
+    {
+        var manifest = sources.Manifest?.Manifest;
+        var binder = new ManifestBinder(written, manifest?.Values ?? ReadOnlyDictionary<string, string>.Empty);
+        var mapper = new SpecMapper(binder);
+        (List, Artifact, Sources, _written, _templates, _spec) = (list, artifact, sources, written, templates, mapper.Map(written.Program, artifact));
+        Statement = binder.BindPlacement() with { Needs = ImageRules.NeedsOf(artifact) };
+        string? withoutFiles = null;
+        if (templates.Count > 0 && written.Program.ChangeSignal is { } signal)
+        {
+            _spec.ChangeSignal = signal;
+            withoutFiles = HashWithSecrets();
+        }
+        mapper.AddFiles(_spec, written.Program, templates);
+        var whole = HashWithSecrets();
+        (Digest, _spec.FilesDigest) = withoutFiles is null ? (whole, "") : (withoutFiles, whole);
+        // After the digest: an image's configuration names their content, however they are compressed.
+        _spec.Layers.AddRange(_spec.Image ? artifact.Layers : []);
+        ReadsManifest = binder.Used.Count + mapper.Secrets.Count > 0;
+        Problem = ImageRules.FindProblem(written, artifact) ?? binder.Problem ?? _spec.Secrets.Where(secret => secret.Reference.Length == 0)
+            .Select(secret => $"'{Name}' reads secret.{secret.Name}, which is not set. Run 'crux secret set {Name} {secret.Name}'").FirstOrDefault();
+
+        string HashWithSecrets()
+        {
+            _spec.Secrets.Clear();
+            _spec.Secrets.AddRange(mapper.Secrets.Select(name => new SecretUse { Name = name, Reference = manifest?.Secrets.GetValueOrDefault(name) ?? "" }));
+            return HashOf(_spec);
+        }
+    }
+
+    public string List { get; }
+
+    public Service Statement { get; private init; }
+
+    public ListArtifact Artifact { get; }
+
+    public ServiceSources Sources { get; }
+
+    public bool ReadsManifest { get; }
+
+    /// <summary>Why it can't run with these documents, with no full stop; null if it can.</summary>
+    public string? Problem { get; private init; }
+
+    /// <summary>Its full name.</summary>
+    public string Name => Statement.Name;
+
+    public string Horde => HordeNames.HordeOf(Name);
+
+    public string Instance => _spec.Instance;
+
+    /// <summary>
+    /// Changes exactly when the running processes must be replaced. It covers only what the list says: defaults are filled in later,
+    /// and protobuf leaves out unset fields, so a newer daemon computes the same digest.
+    /// </summary>
+    public string Digest { get; }
+
+    /// <summary>Changes when running processes must get new files; empty unless the statement has <c>on change signal</c> or <c>ignore</c>.</summary>
+    public string FilesDigest => _spec.FilesDigest;
+
+    public bool IsJob => _spec.Job;
+
+    /// <summary>The checksums that a node needs to start it.</summary>
+    public IEnumerable<string> Checksums => ChecksumsOf(_spec);
+
+    /// <summary>The files of an image that the list names itself. They have no muster record that would keep or release them.</summary>
+    public IEnumerable<Checksum> OwnFiles => Statement.Program.Image is { Length: > 0 } ? Checksums.Where(sum => Checksum.TryParse(sum, out _, out _)).Select(Checksum.Parse) : [];
+
+    /// <summary>The services that it uses or lists without naming their horde.</summary>
+    public IEnumerable<string> Called => _spec.Uses.Select(use => use.Service).Concat(_spec.Listed).Select(name => Selector.TryParse(name, out var selector, out _) ? selector.Group.Length > 0 ? null : selector.Api : name).OfType<string>();
+
+    /// <summary>The services whose changed addresses replace its instances.</summary>
+    public IEnumerable<string> ReplacedAfter => _spec.HasChangeSignal || IsJob ? [] : _spec.Listed.Select(name => HordeNames.Qualify(Horde, Selector.Parse(name).Api));
+
+    /// <summary>The statement as <c>crux plan</c> compares it.</summary>
+    public IEnumerable<string> Lines =>
+        [.. Statement.Lines, .. Checksums.Take(1).Select(sum => $"# {Instance} is {sum}"), .. _spec.Files.Select(file => $"# the template of {file.Path} is {HashOf(file)}")];
+
+    public static IEnumerable<string> ChecksumsOf(InstanceSpec spec) => spec.Artifact.Length == 0 ? [] : spec.Layers.Prepend(spec.Artifact);
+
+    /// <summary>The service as its list alone describes it.</summary>
+    public static bool TryCreate(
+        string list, Document? document, Service statement, ListArtifact? artifact, IReadOnlyDictionary<string, string> texts,
+        [NotNullWhen(true)] out ListedService? service, [NotNullWhen(false)] out string? problem)
+    {
+        (service, problem) = (null, null);
+        if (statement.Program.IsInstalled)
+            artifact = new ListArtifact { Instance = statement.Instance?.ToString() ?? $"{statement.Name}_0" };
+        if (artifact is null || !InstanceName.TryParse(artifact.Instance, out _, out _) || (statement.Program.Executable ?? artifact.Exec).Length == 0)
+        {
+            problem = $"'{statement.Name}' on line {statement.Line} has no program: it needs an 'exec' with an absolute path";
+            return false;
+        }
+        var templates = statement.Program.Files.Where(file => texts.ContainsKey(file.Source)).Select(file => FileTemplate.Read(texts[file.Source], statement)).ToList();
+        if (templates.Count(template => template.Errors.Count == 0) < statement.Program.Files.Count)
+        {
+            problem = $"a template of '{statement.Name}' is missing, or this fulcrum finds an error in it";
+            return false;
+        }
+        service = new ListedService(list, statement, templates, artifact, new ServiceSources(document));
+        return true;
+    }
+
+    /// <summary>A list's own service with the artifact of an update or a muster record, and with a manifest. Either may be null.</summary>
+    public ListedService With(Document? artifact, Document? manifest)
+    {
+        if (artifact is null && (manifest is null || !ReadsManifest))
+            return this;
+        var chosen = artifact switch
+        {
+            null => Artifact,
+            { Published: { } record } => _written.Program.Update.Follows ? ListFormat.Qualify(Horde, ListFormat.ArtifactOf(record)) : null,
+            { Update: { } update } when update.List == Sources.List?.Hash && !_written.Program.IsInstalled => update.Artifact,
+            _ => null,
+        };
+        return chosen is null || ServiceNames.ApiOf(chosen.Instance) != Name
+            ? this with { Problem = $"the list '{List}' runs an installed program as '{Name}', or has changed meanwhile. Change it with 'crux apply'" }
+            : new ListedService(List, _written, _templates, chosen, new ServiceSources(Sources.List, artifact, ReadsManifest ? manifest : null));
+    }
+
+    /// <summary>This program with the count and the nodes of another version. An exclusive one keeps its own.</summary>
+    public ListedService PlacedAs(ListedService other) => Statement.Program.IsExclusive ? this : this with
+    {
+        Statement = other.Statement with { Program = Statement.Program, Needs = Statement.Needs, Lines = [other.Statement.Lines[0], .. Statement.Lines.Skip(1)] },
+    };
+
+    /// <summary>What picket gets for one instance.</summary>
+    public InstanceSpec SpecFor(string id, int index)
+    {
+        var spec = _spec.Clone();
+        (spec.Id, spec.Index) = (id, index);
+        if (spec.StopWithinMs == 0)
+            spec.StopWithinMs = DefaultStopWithinMs;
+        if (spec.Check is { PeriodMs: 0 })
+            spec.Check.PeriodMs = DefaultCheckPeriodMs;
+        return spec;
+    }
+
+    private static string HashOf(IMessage message) => Convert.ToHexStringLower(SHA256.HashData(message.ToByteArray()).AsSpan(0, DigestBytes));
+}

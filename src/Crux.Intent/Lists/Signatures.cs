@@ -1,0 +1,44 @@
+using Crux.Intent.Hordes;
+using Crux.Intent.Muster;
+using Crux.Machines.Flock.Authority;
+
+namespace Crux.Intent.Lists;
+
+/// <summary>Checks documents against a flock's present operators. Each method says why one must not be obeyed, as a clause, or returns null.</summary>
+internal sealed class Signatures(string flockId, Func<Id128, OperatorRole> roleOf, HordeBook? book = null)
+{
+    private const string Unsigned = "it is not signed";
+
+    /// <summary>The node that checks.</summary>
+    public NodeId Self { get; init; }
+
+    /// <summary>Without a book, nothing of a horde is obeyed.</summary>
+    public HordeAuthority Hordes { get; } = new(book ?? HordeBook.Empty, flockId, roleOf);
+
+    public Signatures With(HordeBook hordes) => new(flockId, roleOf, hordes) { Self = Self };
+
+    /// <summary>Empty for the flock's own group.</summary>
+    public string HordeOf(MusterRecord record) => MusterRules.HordeOf(record, flockId);
+
+    public string? CheckList(AppliedList list) => list.Problem ?? Hordes.FindProblem(list.Body.Horde)
+        ?? (list.Document?.Signed is { } signed ? signed.FindProblem(ListFormat.Kind, flockId, DeployersOf(list.Name)) : Unsigned);
+
+    /// <summary>For an update or a muster record.</summary>
+    public string? CheckArtifact(Document document) => document switch
+    {
+        { Signed: { } signed, Published: { } record } => MusterRules.FindProblem(signed, record, flockId, Hordes.RolesIn(HordeOf(record), HordeRights.Publish)),
+        { Signed: { } signed, Update: { } update } => signed.FindProblem(ListFormat.UpdateKind, flockId, DeployersOf(update.Artifact.Instance)),
+        _ => Unsigned,
+    };
+
+    /// <summary>For all documents of one version, with what to do.</summary>
+    public string? CheckService(ListedService service) =>
+        service.Sources.List is { } list && CheckList(list.List) is { } ofList ? $"nodes refuse the list '{service.List}': {ofList}. An operator must apply it again"
+        : service.Sources.Artifact is { } artifact && (artifact.Published is { } record && HordeOf(record) != service.Horde ? "it was published in another horde" : CheckArtifact(artifact)) is { } ofArtifact ? $"nodes refuse {service.Instance}: {ofArtifact}. An operator must run 'crux update {service.Name} --to {service.Instance}'"
+        : service.Sources.Manifest is { } manifest && CheckManifest(manifest, service.Name) is { } ofManifest ? $"nodes refuse the manifest of {service.Name}: {ofManifest}. An operator must change it, which signs it again"
+        : null;
+
+    private string? CheckManifest(Document document, string service) => document.Manifest is { } manifest ? manifest.FindProblem(service, flockId, DeployersOf(service)) : Unsigned;
+
+    private Func<Id128, OperatorRole> DeployersOf(string fullName) => Hordes.RolesIn(HordeNames.HordeOf(fullName), HordeRights.Deploy);
+}

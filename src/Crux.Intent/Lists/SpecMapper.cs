@@ -1,0 +1,76 @@
+using Crux.Khan;
+using Crux.Khan.Model;
+using Crux.Picket;
+
+namespace Crux.Intent.Lists;
+
+/// <summary>Maps one statement's block to what picket runs. It sets only what the block says.</summary>
+internal sealed class SpecMapper(ManifestBinder binder)
+{
+    /// <summary>The secrets that the block names.</summary>
+    public SortedSet<string> Secrets { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Adds the files, one template for each.</summary>
+    public void AddFiles(InstanceSpec spec, ProgramSettings program, IReadOnlyList<FileTemplate> templates)
+    {
+        spec.Files.Clear();
+        spec.Files.AddRange(program.Files.Zip(templates, (file, template) => new FileSpec { Path = file.Path, Content = ToTemplate(template.Text) }));
+        spec.Listed.AddRange(templates.SelectMany(template => template.Services).Distinct());
+    }
+
+    /// <summary>Everything but the content of the files.</summary>
+    public InstanceSpec Map(ProgramSettings program, ListArtifact artifact) => new()
+    {
+        Instance = artifact.Instance,
+        Artifact = artifact.Checksum,
+        Command = { new Template { Parts = { new TemplatePart { Literal = program.Executable ?? (artifact.Exec == ListFormat.ImageExec ? "" : artifact.Exec) } } }, program.Arguments.Select(ToTemplate) },
+        Function = program.Executable is null ? artifact.Function : "",
+        SelfRegistering = program.Executable is null && artifact.SelfRegistering,
+        Environment = { program.Environment.OrderBy(it => it.Name, StringComparer.Ordinal).Select(it => new Variable { Name = it.Name, Value = ToTemplate(it.Value) }) },
+        Ports = { program.Ports.Select(port => new PortSpec { Name = port.Name, Number = port.Number }) },
+        Check = program.Check is { } check ? ToSpec(check) : null,
+        CpuMillis = program.CpuMillis,
+        MemoryBytes = program.MemoryBytes,
+        Restart = Enum.Parse<RestartPolicy>(program.Restart.ToString()),
+        StopWithinMs = (int)program.StopWithin.TotalMilliseconds,
+        Exclusive = program.IsExclusive,
+        Image = artifact.Exec == ListFormat.ImageExec,
+        Volumes = { program.Volumes.Select(volume => new VolumeSpec { Name = volume.Name, Path = volume.Path }) },
+        Files = { program.Files.Select(file => new FileSpec { Path = file.Path }) },
+        Uses = { program.Uses.Select(use => new UseSpec { Service = use.Service, Address = use.Address.ToString() }) },
+        Job = program.IsJob,
+        Retries = program.Retries,
+        StopSignal = program.StopSignal,
+        EnvoyKeys = { program.EnvoyKeys },
+    };
+
+    /// <summary>A copy of <paramref name="spec"/> with the plaintext of its secrets.</summary>
+    public static InstanceSpec Reveal(InstanceSpec spec, IReadOnlyDictionary<string, string> secrets)
+    {
+        spec = spec.Clone();
+        foreach (var part in spec.Environment.SelectMany(variable => variable.Value.Parts).Concat(spec.Files.SelectMany(file => file.Content.Parts)))
+        {
+            if (SecretOf(part) is { } name)
+                part.Literal = secrets[name];
+        }
+        return spec;
+    }
+
+    private static string? SecretOf(TemplatePart part) => part.Variable.StartsWith(TemplateText.SecretPrefix, StringComparison.Ordinal) ? part.Variable[TemplateText.SecretPrefix.Length..] : null;
+
+    private CheckSpec ToSpec(HealthCheck check) => new()
+    {
+        Kind = Enum.Parse<CheckKind>(check.Kind, ignoreCase: true),
+        Port = check.Port,
+        Path = check.Path,
+        Command = { check.Command.Select(ToTemplate) },
+        PeriodMs = (int)check.Period.TotalMilliseconds,
+    };
+
+    private Template ToTemplate(TemplateText text)
+    {
+        var template = new Template { Parts = { binder.Bind(text).Parts.Select(part => part.IsVariable ? new TemplatePart { Variable = part.Text } : new TemplatePart { Literal = part.Text }) } };
+        Secrets.UnionWith(template.Parts.Select(SecretOf).OfType<string>());
+        return template;
+    }
+}

@@ -1,0 +1,22 @@
+using Crux.Node.Systems;
+using Google.Protobuf;
+
+namespace Crux.Intent;
+
+/// <summary>Reads the body of a signed document, without checking the signature.</summary>
+internal static class SignedBodies
+{
+    /// <summary>Null if the bytes are no signed document with such a message.</summary>
+    public static T? Parse<T>(ReadOnlyMemory<byte> raw, MessageParser<T> parser)
+        where T : class, IMessage<T>
+    {
+        try
+        {
+            return SignedDocument.TryRead(raw, out var signed) ? parser.ParseFrom(signed.Body.Span) : null;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+}

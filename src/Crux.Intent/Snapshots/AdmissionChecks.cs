@@ -1,0 +1,34 @@
+using Crux.Intent.Lists;
+using static Crux.Intent.Hordes.AdmissionRules;
+
+namespace Crux.Intent.Snapshots;
+
+/// <summary>Holds one service against the rules of its horde.</summary>
+internal static class AdmissionChecks
+{
+    /// <summary>The rules that a service breaks by itself.</summary>
+    /// <param name="signatures">With the hordes of <paramref name="intent"/>.</param>
+    public static IEnumerable<Violation> Check(ListedService service, IntentSnapshot intent, Signatures signatures)
+    {
+        if (intent.Hordes.SettingsOf(service.Horde) is not { } settings)
+            return [];
+        var (program, isImage) = (service.Statement.Program, service.Artifact.Exec == ListFormat.ImageExec);
+        var hasAbsoluteCheck = program.Check?.Command is [{ Parts: [{ IsVariable: true } or { Text: ['/', ..] }, ..] }, ..];
+        (string Rule, bool IsBroken, string What)[] checks =
+        [
+            (OverQuota, settings.CpuMillis > 0 && program.CpuMillis == 0, "has no 'cpu' line, which the quota needs"),
+            (OverQuota, settings.MemoryBytes > 0 && program.MemoryBytes == 0, "has no 'memory' line, which the quota needs"),
+            (OtherPublishers, settings.Publishers.Count > 0 && !IsFromPublisher(), $"runs a program that was not published by {string.Join(" or ", settings.Publishers.Values)}"),
+            (Containers, isImage, "is a container"),
+            (AbsoluteExec, !isImage && ((program.Executable ?? service.Artifact.Exec) is ['/', ..] || hasAbsoluteCheck), "runs a program by its absolute path"),
+            (FixedPorts, program.FixedPorts.Any(), "has a fixed port"),
+            (NoLimits, program.CpuMillis == 0 || program.MemoryBytes == 0, "lacks a 'cpu' or a 'memory' line"),
+        ];
+        return checks.Where(it => it.IsBroken).SelectMany(it => Report(settings, it.Rule, $"'{service.Name}' {it.What}"));
+
+        bool IsFromPublisher() =>
+            intent.Published.GetValueOrDefault($"{IntentKeys.Muster}{service.Horde}/{HordeNames.LocalOf(service.Name)}/{HordeNames.LocalOf(service.Instance)}") is { Published: { } record } document
+            && record.Horde == service.Horde && ListFormat.Qualify(service.Horde, ListFormat.ArtifactOf(record)).Equals(service.Artifact)
+            && settings.Publishers.ContainsKey(document.Signed!.Signer.ToString()) && signatures.CheckArtifact(document) is null;
+    }
+}

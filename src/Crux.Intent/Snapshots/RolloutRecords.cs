@@ -1,0 +1,51 @@
+namespace Crux.Intent.Snapshots;
+
+/// <summary>What follows from a <see cref="RolloutRecord"/>, and the changes that an operator can make to one.</summary>
+internal static class RolloutRecords
+{
+    extension(RolloutRecord record)
+    {
+        public bool IsUnderWay => record.Current.Phase is RolloutPhase.Rolling or RolloutPhase.Reverting;
+
+        public bool IsBackwards => record.Current.Phase is RolloutPhase.Reverting or RolloutPhase.Reverted;
+
+        /// <summary>Whether callers are being moved between versions, which a service's first start does not do.</summary>
+        public bool MovesCallers => record.IsUnderWay && record.Current.From.Length > 0;
+
+        /// <summary>Whether new instances go on trial wave by wave, and a failure reverts.</summary>
+        public bool IsGuarded => record is { Current.Phase: RolloutPhase.Rolling, Previous: not null };
+
+        /// <summary>What should run.</summary>
+        public Release? Effective => record.IsBackwards ? record.Previous : record.Target;
+
+        /// <summary>The hashes of the documents that it needs.</summary>
+        public IEnumerable<string> Documents => new[] { record.Target, record.Previous }.SelectMany(it => new[] { it, it?.Placement }).OfType<Release>()
+            .SelectMany(it => new[] { it.List, it.Artifact, it.Manifest }).Where(hash => hash.Length > 0);
+
+        public void Revert(RolloutFailure failure)
+        {
+            (record.Overruled, record.Paused, record.Refusal) = (true, false, "");
+            (record.Current.Phase, record.Current.EndedUnixMs) = (RolloutPhase.Reverting, 0);
+            (record.Current.Reason, record.Current.FailedId, record.Current.FailedNode) = (failure.Reason, failure.Id, failure.Node);
+        }
+
+        /// <summary>Carries out a <see cref="ControlRequest"/>, or returns why it can't be.</summary>
+        public string? Control(ControlRequest request)
+        {
+            switch (request.Action)
+            {
+                case "revert" when record.Previous is null:
+                    return $"{request.Service} has no earlier version to go back to. Name one with 'crux update {request.Service} --to INSTANCE'.";
+                case "revert":
+                    if (!record.IsBackwards)
+                        record.Revert(new RolloutFailure("an operator asked for it"));
+                    return null;
+                case "pause" or "resume" or "promote" when record.IsGuarded:
+                    (record.Paused, record.Wave) = (request.Action == "pause", record.Wave + (request.Action == "promote" ? 1 : 0));
+                    return null;
+                default:
+                    return $"{request.Service} has no update to {request.Action}. See 'crux update status {request.Service}'.";
+            }
+        }
+    }
+}

@@ -1,0 +1,19 @@
+using Crux.Intent.Lists;
+
+namespace Crux.Intent.Snapshots;
+
+/// <summary>What is asked of one service, and what should run now.</summary>
+/// <param name="Requested">From the newest list, update and manifest.</param>
+/// <param name="Record">Null until proctor has written one.</param>
+/// <param name="Effective">Null if it can't be read. The service's instances are then left alone.</param>
+/// <param name="Previous">The way back; null if there is none.</param>
+internal sealed record ServiceVersions(ListedService Requested, RolloutRecord? Record, ListedService? Effective, ListedService? Previous)
+{
+    public string Name => Requested.Name;
+
+    /// <summary>The versions that may be started.</summary>
+    public IEnumerable<ListedService> Runnable => new[] { Effective, Previous }.OfType<ListedService>();
+
+    /// <summary>Whether proctor has yet to take the request into the record.</summary>
+    public bool HasRequest => Record is null ? Effective is { IsJob: false } : !Record.Requested.Equals(Requested.Sources.ToRelease());
+}

@@ -1,0 +1,24 @@
+using Google.Protobuf;
+
+namespace Crux.Intent.Snapshots;
+
+/// <summary>A service's record as group info holds it. Nobody changes <paramref name="Record"/>; a change is made on a clone.</summary>
+/// <param name="Record">Null if this daemon can't read it.</param>
+internal sealed record StoredRollout(RolloutRecord? Record, long Revision)
+{
+    public const uint Version = 1;
+
+    public static StoredRollout Read(byte[] value, long revision)
+    {
+        try
+        {
+            var record = RolloutRecord.Parser.ParseFrom(value);
+            var isValid = record is { Version: Version, Requested: not null, Target: not null, Current: not null } && record.Hosts.All(host => host.Id.Length == NodeId.SizeBytes);
+            return new(isValid ? record : null, revision);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return new(null, revision);
+        }
+    }
+}

@@ -1,0 +1,47 @@
+using System.Threading.Channels;
+using Crux.Node.Systems;
+using Crux.Protos.Apps;
+using Crux.Scheduling.Envoys;
+using Grpc.Core;
+
+namespace Crux.Placement.Proctor;
+
+/// <summary>Proctor's end of an envoy's stream.</summary>
+internal sealed class EnvoyPeersService(ProctorSystem proctor) : EnvoyPeers.EnvoyPeersBase
+{
+    public override async Task Attend(IAsyncStreamReader<EnvoyAnswer> requestStream, IServerStreamWriter<EnvoyEvent> responseStream, ServerCallContext context)
+    {
+        if (!await requestStream.MoveNext(context.CancellationToken))
+            return;
+        var (driver, events) = (await proctor.GetDriverAsync(context.CancellationToken), Channel.CreateBounded<EnvoyEvent>(1));
+        var session = new EnvoySession(requestStream.Current.Name, PeerCaller.Of(context), next => _ = (next is not null && events.Writer.TryWrite(next)) || events.Writer.TryComplete());
+        var isOpen = driver.Runs(session.Node, session.Name);
+        driver.ChangeEnvoys((board, _) => isOpen = isOpen && board.TryOpen(session));
+        if (!isOpen)
+            throw PlacementFault.Refused($"Another process is the envoy {session.Name}, or no list runs it on this node.");
+        try
+        {
+            await Loops.UntilFirstEndsAsync(context.CancellationToken, driver.Ended.WaitAsync, WriteAsync, ReadAsync);
+        }
+        catch (Exception ended) when (ended is IOException or OperationCanceledException)
+        {
+            // The envoy went away.
+        }
+        finally
+        {
+            driver.ChangeEnvoys((board, _) => board.Close(session));
+        }
+
+        async Task WriteAsync(CancellationToken token)
+        {
+            await foreach (var next in events.Reader.ReadAllAsync(token))
+                await responseStream.WriteAsync(next, token);
+        }
+
+        async Task ReadAsync(CancellationToken token)
+        {
+            while (await requestStream.MoveNext(token))
+                driver.ChangeEnvoys((_, now) => EnvoyBoard.Take(session, requestStream.Current, now));
+        }
+    }
+}

@@ -1,4 +1,0 @@
-namespace Crux.Placement.Rollouts;
-
-/// <summary>Why a rollout is reverted, as a clause, and the instance that it is about.</summary>
-internal sealed record RolloutFailure(string Reason, string Id = "", string Node = "");

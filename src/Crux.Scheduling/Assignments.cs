@@ -1,0 +1,23 @@
+using Crux.Machines.Registry;
+
+namespace Crux.Scheduling;
+
+/// <summary>What follows from the messages between proctor and the deans.</summary>
+internal static class Assignments
+{
+    /// <summary>What stands for an instance's id in a <see cref="ReeveView"/>: FNV-1a over its characters.</summary>
+    public static ulong HashOf(string id) => id.Aggregate(14695981039346656037UL, (hash, c) => (hash ^ c) * 1099511628211UL);
+
+    /// <summary>Active if nothing is said, and staged for a stage of a later version.</summary>
+    public static TrafficStage StageOf(Traffic? traffic) => (TrafficStage)(traffic?.Stage ?? 0) is var stage && Enum.IsDefined(stage) ? stage : TrafficStage.Staged;
+
+    /// <summary>Whether two reports differ only in when they were sent, and in their epoch.</summary>
+    public static bool SaysTheSameAs(this DeanReport report, DeanReport other) =>
+        Equals(report.Inventory, other.Inventory) && report.Instances.Equals(other.Instances) && report.Views.Equals(other.Views) && report.Fetched.Equals(other.Fetched) && report.Volumes.Equals(other.Volumes);
+
+    extension(Assignment assignment)
+    {
+        /// <summary>The id under which picket runs it: <c>web1.0.3-17</c>.</summary>
+        public string Id => $"{assignment.Service}.{assignment.Index}.{assignment.Epoch}-{assignment.Serial}";
+    }
+}

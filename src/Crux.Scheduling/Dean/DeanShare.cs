@@ -1,0 +1,93 @@
+using Crux.Intent.Hordes;
+using Crux.Intent.Lists;
+
+namespace Crux.Scheduling.Dean;
+
+/// <summary>
+/// A node's share of the lists. Proctor says only which service runs here; the program and its settings come from a list whose signature is checked here.
+/// Immutable.
+/// </summary>
+/// <param name="Stored">The accepted assignments.</param>
+/// <param name="Refused">The others of proctor's last share.</param>
+internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment Assignment, string Reason)> Refused)
+{
+    public const uint Version = 1;
+
+    /// <summary>The most instances on one node.</summary>
+    public const int MaxInstances = 1_000;
+
+    /// <summary>The share after <paramref name="offer"/>; null if the offer is older than this one.</summary>
+    public DeanShare? Take(Share offer, Signatures signatures)
+    {
+        if ((offer.Epoch, offer.Generation).CompareTo((Stored.Epoch, Stored.Generation)) < 0)
+            return null;
+        signatures = signatures.With(HordeBook.Of(offer.Hordes));
+        var known = Stored.Assignments.ToDictionary(it => it.Spec.Id);
+        var offered = offer.Lists.Select(raw => new Document(raw.Memory).List).Select(list => (List: list, Problem: signatures.CheckList(list))).ToList();
+        var stored = new StoredShare { Version = Version, Epoch = offer.Epoch, Generation = offer.Generation, Duties = offer.Duties };
+        var refused = new List<(Assignment, string)>();
+        var assignments = offer.Assignments.DistinctBy(assignment => assignment.Id).ToList();
+        stored.Assignments.AddRange(assignments.Select(assignment => known.GetValueOrDefault(assignment.Id)).OfType<StoredAssignment>());
+        stored.Manifests.Add(Stored.Manifests.Where(it => stored.Assignments.Any(kept => kept.Assignment.Digest == it.Key)).ToDictionary());
+        TakeFiles(stored, offer, offered, signatures);
+        foreach (var alike in assignments.Where(assignment => !known.ContainsKey(assignment.Id)).GroupBy(assignment => (assignment.Service, assignment.Digest)))
+        {
+            var (service, reason) = Resolve(alike.First(), offered, offer, signatures);
+            foreach (var assignment in alike)
+            {
+                if (service is null || assignment.Index < 0 || stored.Assignments.Count >= MaxInstances)
+                {
+                    refused.Add((assignment, service is null ? reason : $"A node runs at most {MaxInstances} instances, numbered from 0."));
+                    continue;
+                }
+                stored.Assignments.Add(new StoredAssignment { Assignment = assignment, Spec = service.SpecFor(assignment.Id, assignment.Index) });
+                if (stored.Assignments[^1].Spec.Secrets.Count > 0)
+                    stored.Manifests[assignment.Digest] = Document.BytesOf(service.Sources.Manifest);
+            }
+        }
+        return new DeanShare(stored, refused);
+    }
+
+    /// <summary>This share with the assignments refused that <paramref name="before"/> lacks.</summary>
+    public DeanShare RefuseNew(DeanShare before, string reason)
+    {
+        var known = before.Stored.Assignments.Select(it => it.Spec.Id).ToHashSet();
+        var isKnown = Stored.Assignments.ToLookup(it => known.Contains(it.Spec.Id));
+        return new DeanShare(
+            new StoredShare { Version = Version, Epoch = Stored.Epoch, Generation = Stored.Generation, Duties = Stored.Duties, Manifests = { Stored.Manifests }, Assignments = { isKnown[true] } },
+            [.. Refused, .. isKnown[false].Select(it => (it.Assignment, reason))]);
+    }
+
+    // Files that can't be verified stay as they are.
+    private static void TakeFiles(StoredShare stored, Share offer, List<(AppliedList List, string? Problem)> offered, Signatures signatures)
+    {
+        foreach (var (place, old) in stored.Assignments.Index().Where(it => !IsWanted(offer, it.Item.Assignment, it.Item.Spec.FilesDigest)).ToList())
+        {
+            if (Resolve(old.Assignment, offered, offer, signatures).Service is not { } service)
+                continue;
+            stored.Assignments[place] = new StoredAssignment { Assignment = old.Assignment, Spec = service.SpecFor(old.Spec.Id, old.Spec.Index) };
+            stored.Manifests[service.Digest] = Document.BytesOf(service.Sources.Manifest);
+        }
+    }
+
+    private static bool IsWanted(Share offer, Assignment assignment, string filesDigest) => (offer.Duties?.FilesDigests.GetValueOrDefault(assignment.Digest) ?? filesDigest) == filesDigest;
+
+    private static (ListedService? Service, string Reason) Resolve(Assignment assignment, List<(AppliedList List, string? Problem)> offered, Share offer, Signatures signatures)
+    {
+        var matches =
+            from it in offered.OrderBy(it => it.Problem is not null)
+            from listed in it.List.Services
+            where listed.Name == assignment.Service
+            from version in offer.Supplements.Where(more => more.Service == listed.Name).Select(more => listed.With(Document.Of(more.Artifact), Document.Of(more.Manifest))).Prepend(listed)
+            where version.Problem is null && version.Digest == assignment.Digest && IsWanted(offer, assignment, version.FilesDigest)
+            select ((ListedService?)version, it.Problem);
+        var (service, problem) = matches.FirstOrDefault((null, offered.Find(it => it.List.Name == assignment.List).Problem));
+        if (problem is not null)
+            return (null, $"The list '{assignment.List}' is refused: {problem}. An operator must apply it again.");
+        if (service is not null && signatures.CheckService(service) is { } unsigned)
+            return (null, $"All {unsigned}.");
+        if (service is { Horde.Length: > 0 } && !signatures.Hordes.Book.Map.Contains(service.Horde, signatures.Self))
+            return (null, $"This node is not in the horde '{service.Horde}'.");
+        return (service, "No signed list describes this instance.");
+    }
+}

@@ -1,0 +1,65 @@
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
+
+namespace Crux.Scheduling.Jobs;
+
+/// <summary>Decides when a job's next run begins. Runs never overlap, and all times that were missed make one run.</summary>
+internal static class JobCalendar
+{
+    public const uint Version = 1;
+
+    /// <summary>Older runs are forgotten.</summary>
+    private const int MaxRuns = 20;
+
+    /// <summary>A stored time so far ahead came from a wrong clock, and must not stop the schedule.</summary>
+    private const long MaxAheadMs = 24 * 3_600_000;
+
+    /// <summary>The run that is under way; null if none is.</summary>
+    public static JobRun? CurrentOf(JobRecord? record) => record is { Version: Version, Runs: [{ EndedUnixMs: 0 } run, ..] } ? run : null;
+
+    /// <summary>A copy of the job's record as it should be now, with a new run if one is due.</summary>
+    public static JobState Advance(ListedService job, IntentSnapshot intent, long nowUnixMs)
+    {
+        var (schedule, record) = (job.Statement.Schedule, intent.Jobs.GetValueOrDefault(job.Name)?.Clone() ?? new JobRecord { Version = Version });
+        var state = new JobState { Record = record };
+        if (record.Version != Version)
+            return new JobState { Record = record, Problem = "The leader's fulcrum can't read the job's record. Upgrade it." };
+        if (record.Schedule != (schedule?.ToString() ?? "") || record.ScheduledUntilUnixMs > nowUnixMs + MaxAheadMs)
+            (record.Schedule, record.ScheduledUntilUnixMs) = (schedule?.ToString() ?? "", nowUnixMs);
+        var (last, request) = (record.Runs.FirstOrDefault() ?? new(), intent.JobRequests.GetValueOrDefault(job.Name));
+        var cause = FindNext() is > 0 and var due && due <= nowUnixMs ? "schedule"
+            : request > last.Request ? "operator"
+            : schedule is null && !record.Succeeded && last.Digest != job.Digest + job.FilesDigest ? "apply" : null;
+        if (cause is null || CurrentOf(record) is not null)
+            return state;
+        record.Runs.Insert(0, new JobRun { Number = last.Number + 1, Cause = cause, StartedUnixMs = nowUnixMs, Digest = job.Digest + job.FilesDigest, Request = request });
+        while (record.Runs.Count > MaxRuns)
+            record.Runs.RemoveAt(MaxRuns);
+        record.Done.Clear();
+        record.ScheduledUntilUnixMs = Math.Max(record.ScheduledUntilUnixMs, nowUnixMs);
+        FindNext();
+        return state;
+
+        long FindNext()
+        {
+            if (schedule is null)
+                return 0;
+            if (TimeZoneInfo.TryFindSystemTimeZoneById(schedule.Zone, out var zone))
+                return state.NextUnixMs = schedule.NextAfter(DateTimeOffset.FromUnixTimeMilliseconds(record.ScheduledUntilUnixMs), zone)?.ToUnixTimeMilliseconds() ?? 0;
+            state.Problem = $"The leader does not know the time zone {schedule.Zone}, so {job.Name} is not scheduled. Install tzdata on all nodes.";
+            return 0;
+        }
+    }
+
+    /// <summary>The keys of jobs that no list has any more. A finished <c>once</c> job keeps its record, so that it does not run again if its list returns.</summary>
+    public static IEnumerable<string> FindUnused(IntentSnapshot intent)
+    {
+        var listed = intent.Services.Where(service => service.IsJob).Select(service => service.Name).ToHashSet();
+        return intent.Lists.Values.Any(list => list.Problem is not null) ? [] :
+        [
+            .. intent.Jobs.Where(it => !listed.Contains(it.Key) && it.Value is not { Schedule: "", Succeeded: true }).Select(it => IntentKeys.Jobs + it.Key),
+            .. intent.JobRequests.Keys.Except(listed).Select(name => IntentKeys.JobRequests + name),
+        ];
+    }
+}

@@ -1,0 +1,74 @@
+using Crux.Intent;
+using Crux.Machines.Registry;
+using Crux.Scheduling.Nodes;
+using Crux.Scheduling.Services;
+
+namespace Crux.Scheduling.Jobs;
+
+/// <summary>Starts the instances of a job's stored run, and records how they end. An instance stays assigned until its result is stored, so a new proctor can't lose it.</summary>
+internal sealed class JobStep : ServiceStep
+{
+    private const int MaxFailureLength = 300;
+
+    /// <summary>How often the wall clock is read again, since it may be set.</summary>
+    private const long MaxWaitMs = 30_000;
+
+    public JobStep(ServiceFacts facts, long nowUnixMs)
+    {
+        (Facts, State) = (facts, JobCalendar.Advance(facts.Service, facts.Intent, nowUnixMs));
+        var stored = facts.Intent.Jobs.GetValueOrDefault(Service.Name);
+        var (run, limitMs) = (JobCalendar.CurrentOf(stored), (long)Service.Statement.Program.RunLimit.TotalMilliseconds);
+        var dueAt = run is null ? State.NextUnixMs : limitMs > 0 ? run.StartedUnixMs + limitMs : 0;
+        Wait = dueAt > nowUnixMs ? TimeSpan.FromMilliseconds(Math.Min(dueAt - nowUnixMs, MaxWaitMs)) : null;
+        var next = State.Record.Clone();
+        if (run is not null)
+            Continue(next, isOverdue: dueAt > 0 && Wait is null, nowUnixMs);
+        else if (next.Version == JobCalendar.Version)
+            Stops.AddRange(facts.Instances);
+        Change = next.Equals(stored) ? null : next;
+    }
+
+    /// <summary>It shows the end of a run only once that is stored.</summary>
+    public JobState State { get; }
+
+    /// <summary>The record to store; null if it is unchanged.</summary>
+    public JobRecord? Change { get; }
+
+    /// <summary>How soon it must be stepped again even if nothing changes.</summary>
+    public TimeSpan? Wait { get; }
+
+    protected override ServiceFacts Facts { get; }
+
+    private static bool HasEnded(PlacedInstance instance) => instance.State is InstanceStates.Exited or InstanceStates.Failed;
+
+    private void Continue(JobRecord next, bool isOverdue, long nowUnixMs)
+    {
+        var (run, done) = (next.Runs[0], next.Done.ToHashSet());
+        var kept = Facts.Instances.Where(it => it.Assignment.Run == run.StartedUnixMs && Stays(it, done)).OrderBy(it => it.State != InstanceStates.Exited).DistinctBy(it => it.Assignment.Index).ToList();
+        Stops.AddRange(Facts.Instances.Except(kept));
+        Ready = Math.Min(done.Count, Math.Max(0, Plan.Wanted - 1));
+        next.Done.AddRange(kept.Where(it => it.State == InstanceStates.Exited).Select(it => it.Assignment.Index).Where(done.Add));
+        var failed = kept.Find(it => it.State == InstanceStates.Failed);
+        var missing = Plan.Slots.ExceptBy(done.Concat(kept.Select(it => it.Assignment.Index)), slot => slot.Index).ToList();
+        var isComplete = kept.TrueForAll(HasEnded) && (failed is not null || (missing.Count == 0 && done.Count >= Math.Max(1, Plan.Wanted)));
+        if (isComplete || isOverdue)
+        {
+            var failure = failed is not null ? Facts.Blame(failed, $"failed: {failed.Report!.Status.LastExit}").Reason : isComplete ? "" : "it did not finish within its deadline";
+            (run.EndedUnixMs, run.Failure) = (nowUnixMs, string.Concat(failure.EnumerateRunes().Take(MaxFailureLength)));
+            next.Succeeded |= failure.Length == 0;
+            return;
+        }
+        foreach (var slot in failed is null ? missing : [])
+        {
+            if ((Facts.At(slot.Index).Any() || Facts.Leaving.Contains(slot.Index) ? "its earlier instance to stop" : Facts.FindObstacle(slot)) is { } obstacle)
+                WaitsFor = obstacle;
+            else
+                Starts.Add((slot, Service, TrafficStage.Active));
+        }
+    }
+
+    // One that has begun may finish, whatever happens to its statement or its node.
+    private bool Stays(PlacedInstance instance, HashSet<int> done) =>
+        done.Contains(instance.Assignment.Index) ? instance.State == InstanceStates.Exited && !Facts.IsDraining(instance.Node)
+        : HasEnded(instance) || instance.Assignment.Restart >= Facts.Intent.Restarts.GetValueOrDefault(Service.Name);
+}

@@ -1,0 +1,21 @@
+using Crux.Khan.Model;
+using Crux.Khan.Planning;
+using Crux.Machines.Registry;
+
+namespace Crux.Scheduling.Nodes;
+
+/// <summary>An assignment, its node, and its state as one of <see cref="InstanceStates"/>.</summary>
+/// <param name="Stage">As proctor wants it; the report has the one that the node knows.</param>
+/// <param name="Report">Null before its dean has reported it, and while its node is away.</param>
+internal sealed record PlacedInstance(NodeId Node, Assignment Assignment, string State, TrafficStage Stage, InstanceReport? Report)
+{
+    public Slot Slot => new(Assignment.Service, Assignment.Index, Node);
+
+    /// <summary>The resources that it holds.</summary>
+    public ProgramSettings Reserved => new() { CpuMillis = Assignment.CpuMillis, MemoryBytes = Assignment.MemoryBytes, Ports = [.. Assignment.FixedPorts.Select(port => ("", port))] };
+
+    public bool IsServing => State == InstanceStates.Serving;
+
+    /// <summary>Serving, or finished as its restart policy allows.</summary>
+    public bool IsReady => State is InstanceStates.Serving or InstanceStates.Exited;
+}

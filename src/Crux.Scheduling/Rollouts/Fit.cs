@@ -1,0 +1,22 @@
+using Crux.Intent.Lists;
+using Crux.Khan.Planning;
+using Crux.Scheduling.Nodes;
+
+namespace Crux.Scheduling.Rollouts;
+
+/// <summary>Decides whether the nodes can run a new version in place of the present one.</summary>
+internal static class Fit
+{
+    /// <summary>Why not, with what to do and no full stop; null if they can.</summary>
+    /// <param name="present">The service's instances. A shortage that exists already is no reason.</param>
+    public static string? FindProblem(ListedService service, ServicePlan plan, IReadOnlyList<PlanNode> nodes, IEnumerable<PlacedInstance> present)
+    {
+        var planned = plan.Slots.Select(slot => slot.Node).ToHashSet();
+        if (service.Artifact.Arch is { Length: > 0 } arch && nodes.FirstOrDefault(node => planned.Contains(node.Id) && (node.ValueOf("arch") ?? arch) != arch) is { } other)
+            return $"{service.Instance} is built for {arch}, and {other.Name} is {other.ValueOf("arch")}. Publish a build for that, or add: where arch == \"{arch}\"";
+        if (plan.Slots.Count >= Math.Min(plan.Wanted, present.Where(it => it.IsServing).DistinctBy(it => it.Assignment.Index).Count()))
+            return null;
+        var rules = plan.Rules.Where(rule => rule.Removed > 0).Select(rule => $"{rule.Rule.TrimEnd('.')} on {rule.Removed} of {nodes.Count} nodes");
+        return $"only {plan.Slots.Count} of the {plan.Wanted} new instances of {service.Name} would have a node: {string.Join("; ", rules)}. Make room or change the statement, then repeat the command";
+    }
+}

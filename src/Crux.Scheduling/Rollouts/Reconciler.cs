@@ -1,0 +1,129 @@
+using Crux.Intent.Lists;
+using Crux.Khan.Model;
+using Crux.Khan.Planning;
+using Crux.Machines.Registry;
+using Crux.Scheduling.Nodes;
+using Crux.Scheduling.Services;
+
+namespace Crux.Scheduling.Rollouts;
+
+/// <summary>
+/// Decides the next starts, stops and stages that bring one service closer to its plan. A serving instance is stopped only after its replacement serves,
+/// unless the two can't run together. Outside a rollout, at most a quarter of the instances are being replaced at a time.
+/// </summary>
+/// <param name="wave">The limits that a rollout sets; null outside one.</param>
+internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
+{
+    // The lease separates only instances that are both exclusive.
+    private readonly bool _changesExclusive = facts.Live.Any(assignment => assignment.Exclusive != facts.Plan.Service.Program.IsExclusive);
+
+    // An instance that was refused and has no other node is as unavailable as one that is starting.
+    private int _unavailable = wave is null ? Math.Min(facts.Plan.Unplaced, facts.Refusals.Count) : 0;
+
+    protected override ServiceFacts Facts => facts;
+
+    public void Run()
+    {
+        var missing = new List<Slot>();
+        foreach (var slot in Plan.Slots)
+        {
+            if (wave?.Includes(slot.Index) == false)
+                KeepOld(slot, wave.Fallback);
+            else if (facts.Newcomer(slot) is { } current)
+                Promote(slot, current);
+            else
+                missing.Add(slot);
+        }
+        foreach (var slot in missing.OrderBy(slot => facts.At(slot.Index).Any(instance => instance.IsServing)))
+            Fill(slot);
+        foreach (var index in facts.Instances.Select(instance => instance.Assignment.Index).Except(Plan.Slots.Select(slot => slot.Index)).Order())
+        {
+            // An instance whose replacement has no node keeps serving.
+            var isCounted = Plan.Service.On is null;
+            var kept = Plan.Unplaced > 0 && (!isCounted || index < Plan.Wanted)
+                ? facts.At(index).Where(instance => !facts.IsNew(instance) || (isCounted && facts.IsDraining(instance.Node))).MinBy(instance => instance.Stage)
+                : null;
+            var isHeld = kept is null && facts.Envoy?.PermitsStop(index) == false;
+            Retire(facts.At(index), instance => isHeld || instance == kept);
+        }
+        if (facts.Envoy is { IsAwaited: true } envoy)
+            WaitsFor = envoy.WaitsFor;
+    }
+
+    private void Promote(Slot slot, PlacedInstance current)
+    {
+        if (current.IsReady)
+            Ready += current.Report!.Status.FilesDigest == Service.FilesDigest ? 1 : 0;
+        // An instance of the old version with troubles of its own must not hold a revert up.
+        else if (wave is null || current.Stage != TrafficStage.Active)
+            _unavailable++;
+        var stage = wave?.OnTrial.Contains(slot.Index) == true ? TrafficStage.Trial : TrafficStage.Active;
+        Stages.Add((current, current.IsReady || wave is null ? stage : stage == TrafficStage.Trial && current.Report is not null ? TrafficStage.Staged : current.Stage));
+        var hasTakenOver = current.IsReady && (wave is null || wave.Reeves.Allow(current, TrafficStage.Active));
+        Retire(facts.At(slot.Index).Where(instance => instance != current), instance => !hasTakenOver && CanOverlap(instance, slot));
+    }
+
+    private void Fill(Slot slot)
+    {
+        var old = facts.At(slot.Index).ToList();
+        var inTheWay = old.FindAll(instance => Conflicts(instance, slot));
+        var obstacle = facts.FindObstacle(slot);
+        if (wave is not null && inTheWay.Exists(instance => instance.IsServing) && !facts.Holds(slot.Node))
+            obstacle ??= $"{facts.Nodes[slot.Node].Inventory.Name} to fetch its files. {facts.FetchResult(slot.Node)}".TrimEnd();
+        if (!_changesExclusive && old.Exists(instance => instance.IsServing) && _unavailable >= (wave?.Size ?? UpdatePolicy.Quarter.SizeOf(Plan.Wanted)))
+            obstacle ??= "its other instances to serve, before more are replaced";
+        if (obstacle is null && facts.Envoy?.Permits(slot.Index) == false)
+            obstacle = facts.Envoy.WaitsFor;
+        if (obstacle is not null)
+        {
+            WaitsFor = obstacle;
+            Retire(old, instance => !IsSpare(instance));
+            return;
+        }
+        _unavailable++;
+        Retire(old, instance => !_changesExclusive && CanOverlap(instance, slot));
+        if (_changesExclusive)
+            WaitsFor = "its old instances to exit";
+        else if (inTheWay.TrueForAll(CanStop))
+            Starts.Add((slot, Service, wave is null ? TrafficStage.Active : TrafficStage.Staged));
+    }
+
+    // For an index that the rollout has not reached. It still survives the loss or the drain of its node.
+    private void KeepOld(Slot slot, ListedService? fallback)
+    {
+        var old = facts.At(slot.Index).Where(instance => !facts.IsNew(instance) && !IsSpare(instance)).ToList();
+        var kept = old.Where(instance => !facts.IsDraining(instance.Node)).MaxBy(instance => (instance.IsReady, instance.Node == slot.Node));
+        if (kept is null && facts.Envoy?.Permits(slot.Index) == false)
+            return;
+        Retire(facts.At(slot.Index), instance => instance == kept || (kept is not { IsReady: true } && old.Contains(instance)));
+        if (kept is null && fallback is { Statement.Program.IsExclusive: false } && !Plan.Service.Program.IsExclusive && facts.At(slot.Index).Where(facts.IsNew).All(CanStop)
+            && facts.Volumes.Claim(slot, fallback) is null)
+            Starts.Add((slot, fallback, TrafficStage.Active));
+    }
+
+    // An instance that never passed its trial, or has been replaced, and that no caller depends on.
+    private bool IsSpare(PlacedInstance old) => old.Stage != TrafficStage.Active
+        && (facts.At(old.Assignment.Index).Any(other => other is { Stage: TrafficStage.Active, IsServing: true }) || (!old.IsServing && old.Stage != TrafficStage.Retiring));
+
+    private bool CanOverlap(PlacedInstance old, Slot replacement) => (wave is null ? old.IsServing : !IsSpare(old)) && !Conflicts(old, replacement);
+
+    private bool Conflicts(PlacedInstance old, Slot replacement) => old.Assignment.Exclusive || Plan.Service.Program.IsExclusive || (old.Assignment.Volumes.Count > 0 && Plan.Service.Program.Volumes.Count > 0)
+        || (old.Node == replacement.Node && Plan.Service.Program.FixedPorts.Any(old.Assignment.FixedPorts.Contains));
+
+    // In a rollout, callers are moved away first.
+    private bool CanStop(PlacedInstance old) => wave is null || !old.IsServing || wave.Reeves.Allow(old, TrafficStage.Retiring);
+
+    private void Retire(IEnumerable<PlacedInstance> instances, Func<PlacedInstance, bool> stays)
+    {
+        foreach (var instance in instances)
+        {
+            if (!stays(instance) && CanStop(instance))
+            {
+                Stops.Add(instance);
+                continue;
+            }
+            Outdated.Add(instance.Assignment.Id);
+            Stages.Add((instance, !stays(instance) ? TrafficStage.Retiring : instance.Stage == TrafficStage.Retiring ? TrafficStage.Active : instance.Stage));
+        }
+    }
+}

@@ -1,0 +1,73 @@
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
+using Crux.Scheduling.Nodes;
+
+namespace Crux.Scheduling.Rollouts;
+
+/// <summary>Takes a changed list, update or manifest into a service's record: it begins a rollout, changes the placement alone, or is refused.</summary>
+/// <param name="findMisfit">Why the nodes can't run a version in place of the present one; null if they can.</param>
+internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?> findMisfit, long nowUnixMs)
+{
+    /// <summary>Older rollouts are forgotten.</summary>
+    private const int MaxHistory = 20;
+
+    public RolloutRecord Take(ServiceVersions versions, IReadOnlyList<PlacedInstance> instances)
+    {
+        var (next, release) = (versions.Requested, versions.Requested.Sources.ToRelease());
+        if (versions.Record is not { } before)
+            return new RolloutRecord { Version = StoredRollout.Version, Requested = release, Target = release, Current = Summary(1, "apply", "", next) };
+        var record = before.Clone();
+        var cause = release.List != before.Requested.List ? "apply" : release.Artifact == before.Requested.Artifact ? "manifest" : next.Sources.Artifact?.Update is null ? "follow" : "update";
+        (record.Requested, record.Overruled) = (release, before.Overruled && cause == "manifest");
+        // A manifest also applies to the version that stayed when the requested one was reverted or refused.
+        if (cause == "manifest" && (record.Overruled || (before.Refusal.Length > 0 && FindProblem(versions, next) is not null))
+            && WithManifest(before.Effective, release.Manifest) is { } stayed && catalog.Resolve(next.Name, stayed) is { } changed)
+        {
+            (next, release, record.Overruled) = (changed, stayed, true);
+        }
+        record.Refusal = FindProblem(versions, next) ?? "";
+        if (record.Refusal.Length > 0)
+            return record;
+        if (next.Digest != versions.Effective?.Digest || (before.IsBackwards && cause != "manifest"))
+            Begin(record, versions, instances, release, next, cause);
+        else
+            Replace(record, release);
+        return record;
+    }
+
+    private static Release? WithManifest(Release? release, string manifest) =>
+        release is null ? null : new() { List = release.List, Artifact = release.Artifact, Manifest = manifest, Placement = WithManifest(release.Placement, manifest) };
+
+    private static void Replace(RolloutRecord record, Release release)
+    {
+        if (record.IsBackwards)
+            record.Previous = release;
+        else
+            record.Target = release;
+        if (record is { Current.Phase: RolloutPhase.Done, Previous: not null })
+            record.Previous.Placement = release.Placement ?? release;
+    }
+
+    private string? FindProblem(ServiceVersions versions, ListedService next) => next.Problem ?? (next.Digest == versions.Effective?.Digest ? null : findMisfit(next));
+
+    private void Begin(RolloutRecord record, ServiceVersions versions, IReadOnlyList<PlacedInstance> instances, Release release, ListedService next, string cause)
+    {
+        var hasWorked = record.IsUnderWay && !record.MovesCallers ? instances.Any(it => it.IsReady || it.State == InstanceStates.Unknown) : instances.Count > 0;
+        // A version that was still on its way is no way back.
+        var (back, stable) = !hasWorked ? (null, null) : record.IsGuarded ? (record.Previous, versions.Previous) : (record.Effective, versions.Effective);
+        var isReturn = stable?.Digest == next.Digest;
+        if (!record.IsUnderWay)
+            record.Hosts.Clear();
+        else
+            (record.Current.Phase, record.Current.EndedUnixMs) = (record.IsBackwards ? RolloutPhase.Reverted : RolloutPhase.Superseded, nowUnixMs);
+        record.History.Insert(0, record.Current);
+        while (record.History.Count > MaxHistory)
+            record.History.RemoveAt(MaxHistory);
+        (record.Target, record.Previous, record.Wave, record.Paused) = (release, stable is null || isReturn ? null : back, 0, false);
+        record.Current = Summary(record.Current.Number + 1, cause, (isReturn ? versions.Effective : stable)?.Instance ?? "", next);
+    }
+
+    private RolloutSummary Summary(long number, string cause, string from, ListedService next) =>
+        new() { Number = number, Cause = cause, From = from, To = next.Instance, StartedUnixMs = nowUnixMs };
+}

@@ -1,0 +1,31 @@
+using Crux.Intent.Lists;
+using Crux.Khan.Planning;
+using Crux.Machines.Registry;
+using Crux.Scheduling.Nodes;
+
+namespace Crux.Scheduling.Services;
+
+/// <summary>What one step of proctor decides for one service or job.</summary>
+internal abstract class ServiceStep
+{
+    public ListedService Service => Facts.Service;
+
+    public ServicePlan Plan => Facts.Plan;
+
+    public List<(Slot Slot, ListedService Version, TrafficStage Stage)> Starts { get; } = [];
+
+    public List<PlacedInstance> Stops { get; } = [];
+
+    public List<(PlacedInstance Instance, TrafficStage Stage)> Stages { get; } = [];
+
+    /// <summary>The ids of the instances that stay only until they are replaced.</summary>
+    public HashSet<string> Outdated { get; } = [];
+
+    /// <summary>Instances that match the plan and are ready.</summary>
+    public int Ready { get; protected set; }
+
+    /// <summary>Why a planned instance is not started yet; empty if all are.</summary>
+    public string WaitsFor { get; protected set; } = "";
+
+    protected abstract ServiceFacts Facts { get; }
+}
