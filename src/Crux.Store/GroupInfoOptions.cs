@@ -27,6 +27,9 @@ public sealed record GroupInfoOptions
     /// <summary>A Raft message is closed when it holds this much of entries or of a snapshot.</summary>
     internal int MessageBytes { get; init; } = 1 << 20;
 
+    /// <summary>A learner that comes no closer to catching up for this long is removed, and another node is tried.</summary>
+    internal TimeSpan GiveUpAfter { get; init; } = TimeSpan.FromSeconds(60);
+
     /// <summary>Starts and elections take a moment, so a silence shorter than this gives no warning.</summary>
     internal TimeSpan WarnAfter { get; init; } = TimeSpan.FromSeconds(10);
 

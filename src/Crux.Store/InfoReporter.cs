@@ -39,4 +39,8 @@ internal sealed partial class InfoReporter(ILogger logger)
 
     [LoggerMessage(EventId = 6010, Level = LogLevel.Warning, Message = "{Path} was rewritten from memory, because {Damage}. Check the disk.")]
     public partial void LogRepaired(string path, string damage);
+
+    [LoggerMessage(EventId = 6011, Level = LogLevel.Warning,
+        Message = "Node {Node} did not catch up with group info, and does not become a keeper for now. Run 'crux doctor' on it.")]
+    public partial void LearnerGivenUp(string node);
 }

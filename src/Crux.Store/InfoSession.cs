@@ -154,6 +154,7 @@ internal sealed class InfoSession : IInfoBackend
             Keeper.Post(Receiving(sender, batch.Messages));
         if (Keeper.View.Replica is { } id)
             delivered.Replica = id;
+        delivered.DiskProblem = Keeper.View.DiskProblem;
         return delivered;
     }
 
@@ -167,7 +168,7 @@ internal sealed class InfoSession : IInfoBackend
         {
             var reply = await Keeper.AskAsync(request, either.Token);
             if (reply.Status is not null)
-                reply.Status = new StoreStatus(_roster.MarkLost(reply.Status)) { Changing = _isRosterChanging };
+                reply.Status = new StoreStatus(_roster.MarkFaults(reply.Status)) { Changing = _isRosterChanging };
             return reply;
         }
         catch (OperationCanceledException)

@@ -10,6 +10,8 @@ namespace Crux.Cli.Tests;
 /// <summary>What an operator or a script learns before the next machine is switched off.</summary>
 public sealed class QuorumTests
 {
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+
     [Fact]
     public async Task Status_and_doctor_name_a_dead_voter_while_a_leader_is_still_elected()
     {
@@ -51,6 +53,20 @@ public sealed class QuorumTests
         await using var flock = new SystemsFlock(new SystemEntry("info", context => new GroupInfoSystem(context, new GroupInfoOptions())));
         await flock.StartAsync(3);
         await flock.SealAsync();
+        await UntilAsync(flock, "(\"role\":\"(leader|voter)\",\"state\":\"up\".*){3}", "info", "status");
+        await UntilAsync(flock, "\"safe\":true");
+
+        // A folder in the log's place makes every write of it fail, as on a full disk. The node still answers probes.
+        var log = Directory.GetFiles(Path.Combine(flock.Folder, "n3"), "*.log", SearchOption.AllDirectories)
+            .Single(path => Path.GetFileName(Path.GetDirectoryName(path)) == "info");
+        File.Move(log, $"{log}.away");
+        Directory.CreateDirectory(log);
+        await UntilAsync(flock, "\"succeeded\":true", "info", "put", "a", "one");
+        await UntilAsync(flock, "\"safe\":false.*1 of 3 keepers of group info.*n3 has a disk problem");
+        await UntilAsync(flock, "info-keeper-unhealthy.*n3 has a disk problem", "doctor");
+        await UntilAsync(flock, "\"name\":\"n3\"[^}]*\"state\":\"disk\"[^}]*\"problem\":\"has a disk problem", "info", "status");
+        Directory.Delete(log);
+        File.Move($"{log}.away", log, overwrite: true);
         await UntilAsync(flock, "\"safe\":true");
 
         await flock.CrashAsync(3);
@@ -58,9 +74,11 @@ public sealed class QuorumTests
         await UntilAsync(flock, "(?i)\"safe\":false.*(keepers of group info|group info is unavailable)");
     }
 
-    private static Task<TimeSpan> UntilAsync(SystemsFlock flock, string pattern) => Eventually.HoldsAsync(TimeSpan.FromMinutes(2), async () =>
+    private static Task<TimeSpan> UntilAsync(SystemsFlock flock, string pattern) => UntilAsync(flock, pattern, "node", "safe-to-stop", "n2");
+
+    private static Task<TimeSpan> UntilAsync(SystemsFlock flock, string pattern, params string[] command) => Eventually.HoldsAsync(Limit, async () =>
     {
-        var run = await Transcript.OfAsync("--socket", flock[1].SocketPath, "--timeout", "30s", "node", "safe-to-stop", "n2", "--json");
+        var run = await Transcript.OfAsync(["--socket", flock[1].SocketPath, "--timeout", "30s", .. command, "--json"]);
         return Regex.IsMatch(run.Out, pattern) ? null : run.Out;
     }, TestContext.Current.CancellationToken);
 }

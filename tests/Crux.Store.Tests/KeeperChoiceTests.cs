@@ -44,6 +44,20 @@ public sealed class KeeperChoiceTests
         Assert.Null(KeeperChoice.Next([Status("a1", leads: true), Status("a2"), Status("a3", silentMs: 61_000), learner], [], new GroupInfoOptions()));
     }
 
+    [Fact]
+    public void A_chosen_learner_that_does_not_catch_up_is_given_up_too()
+    {
+        var learner = Status("a2", learner: true);
+        learner.Copying = true;
+        HashSet<NodeId> chosen = [default];
+        RosterStep? Next() => KeeperChoice.Toward(chosen, [Status("a1", leads: true), learner], [], new GroupInfoOptions());
+        Assert.Null(Next());
+
+        learner.LaggingMs = 61_000;
+
+        Assert.Equal(new RosterStep(Remove: learner.Keeper) { GivesUp = true }, Next());
+    }
+
     private static KeeperStatus Status(string name, bool leads = false, bool learner = false, long silentMs = 0) =>
         new() { Keeper = new Keeper { Name = name, Rack = name[..1], Learner = learner }, Leads = leads, SilentMs = silentMs };
 }

@@ -1,6 +1,7 @@
 using Crux.Cli.Json;
 using Crux.Cli.Text;
 using Crux.Protos;
+using Crux.Store;
 using Crux.Store.Wire;
 using Grpc.Core;
 using Command = System.CommandLine.Command;
@@ -33,9 +34,10 @@ internal static class NodeSafeToStopCommand
         var members = (await node.Operator.ListMembersAsync(new ListMembersRequest(), call)).Members;
         var status = await node.Operator.GetStatusAsync(new GetStatusRequest(), call);
         var target = members.FirstOrDefault(member => NodeId.Read(member.NodeId.Span) == id);
+        var voters = status.Voters.Select(name => new Seat(name, members.FirstOrDefault(member => member.Name == name)));
         string?[] verdicts = status.LeaderFenced && status.Voters.Count > 0
             ? await Task.WhenAll(
-                JudgeAsync(node, "voters", [.. status.Voters.Select(name => (name, members.FirstOrDefault(member => member.Name == name)))], target, call),
+                JudgeAsync(node, "voters", [.. voters], target, call),
                 JudgeKeepersAsync(node, members, target, call))
             : ["No leader is elected, so the voters are not known. See 'crux doctor'."];
         var answer = new SafeToStopJson(target?.Name ?? word, Array.TrueForAll(verdicts, verdict => verdict is null), [.. verdicts.OfType<string>()]);
@@ -64,22 +66,41 @@ internal static class NodeSafeToStopCommand
             return null;
         if (store.Problem.Length > 0)
             return $"Group info is unavailable, so its keepers are not known: {store.Problem}";
-        var keepers = store.Keepers.Where(it => !it.Keeper.Learner).Select(it => (it.Keeper.Name, it.Lost ? null : members.FirstOrDefault(member => member.NodeId == it.Keeper.Node)));
+        var keepers = store.Keepers.Where(it => !it.Keeper.Learner).Select(it => new Seat(
+            it.Keeper.Name, it.Lost ? null : members.FirstOrDefault(member => member.NodeId == it.Keeper.Node), KeeperHealth.Describe(it)));
         return await JudgeAsync(node, "keepers of group info", [.. keepers], target, call);
     }
 
     // The view lists a machine for some seconds after it lost power, so each of the others is probed now.
-    private static async Task<string?> JudgeAsync(NodeConnection node, string what, List<(string Name, MemberInfo? Member)> quorum, MemberInfo? target, CallOptions call)
+    private static async Task<string?> JudgeAsync(NodeConnection node, string what, List<Seat> quorum, MemberInfo? target, CallOptions call)
     {
         if (target is null || !quorum.Exists(it => it.Member == target))
             return null;
         var others = quorum.FindAll(it => it.Member != target);
         var answers = await Task.WhenAll(others.Select(async it =>
             it.Member is { Unreachable: false } member && (await node.Operator.ExamineAsync(new ExamineRequest { Address = member.Address }, call)).Udp == "answer"));
-        var (left, needed) = (answers.Count(answered => answered), (quorum.Count / 2) + 1);
+        // A node answers probes even while its keeper can't append, and the majority needs the appends.
+        var unhealthy = others.Where((it, index) => answers[index] && it.Problem is not null).ToList();
+        var left = answers.Count(answered => answered) - unhealthy.Count;
+        var needed = (quorum.Count / 2) + 1;
         var silent = others.Where((_, index) => !answers[index]).Select(it => it.Name).ToList();
         return left >= needed ? null
-            : $"Without {target.Name}, {left} of {quorum.Count} {what} would be left, and a majority is {needed}. "
-                + (silent.Count > 0 ? $"No answer from {string.Join(", ", silent)}: wait until each is back or replaced." : "A flock needs three nodes to survive the loss of one.");
+            : $"Without {target.Name}, {left} of {quorum.Count} {what} would be left, and a majority is {needed}. {Explain(silent, unhealthy)}";
     }
+
+    private static string Explain(List<string> silent, List<Seat> unhealthy)
+    {
+        List<string> sentences = [];
+        if (silent.Count > 0)
+            sentences.Add($"No answer from {string.Join(", ", silent)}: wait until each is back or replaced.");
+        sentences.AddRange(unhealthy.Select(it => $"{it.Name} {it.Problem}."));
+        if (unhealthy.Count > 0)
+            sentences.Add("See 'crux info status'.");
+        return sentences.Count > 0 ? string.Join(' ', sentences) : "A flock needs three nodes to survive the loss of one.";
+    }
+
+    /// <summary>One voter or keeper.</summary>
+    /// <param name="Member">Null if its node is not a member, or has lost the keeper's log.</param>
+    /// <param name="Problem">Why it does not count even if its node answers; null if it does.</param>
+    private sealed record Seat(string Name, MemberInfo? Member, string? Problem = null);
 }

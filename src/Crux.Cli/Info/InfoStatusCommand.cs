@@ -8,9 +8,6 @@ namespace Crux.Cli.Info;
 /// <summary><c>crux info status</c>: the store and its keepers.</summary>
 internal static class InfoStatusCommand
 {
-    /// <summary>A keeper that has been silent for longer is shown as away: it has missed several heartbeats.</summary>
-    private const int AwayAfterMs = 3000;
-
     public static Command Create(Terminal terminal, GlobalOptions options) => new TaughtCommand("status", "Shows the store and its keepers. Exit code 1 if it is unavailable.")
     {
         Examples = [("crux info status", "revision, size and keepers"), ("crux info status --json | jq -r .leader", "the node that leads the keepers")],
@@ -23,7 +20,7 @@ internal static class InfoStatusCommand
         long? Known(long figure) => isUp ? figure : null;
         var keepers = reply.Keepers.OrderBy(it => it.Keeper.Name, NaturalOrder.Instance).Select(it => new InfoKeeperJson(
             it.Keeper.Name, Words.Hex(it.Keeper.Node), it.Keeper.Address, it.Keeper.Rack, it.Leads ? "leader" : it.Keeper.Learner ? "learner" : "voter",
-            !isUp ? "unknown" : it.Lost ? "lost" : it.SilentMs > AwayAfterMs ? "away" : "up", Known(it.Behind), isUp ? it.SilentMs / 1000.0 : null)).ToList();
+            isUp ? StateOf(it) : "unknown", Known(it.Behind), isUp ? it.SilentMs / 1000.0 : null, KeeperHealth.Describe(it))).ToList();
         var status = new InfoStatusJson(
             isUp, Words.Hex(reply.Store), keepers.Find(it => it.Role == "leader")?.Name, etcd is null ? Known(reply.Term) : null, Known(reply.Revision),
             etcd is null ? Known(reply.OldestRevision) : null, Known(reply.Keys), Known(reply.SizeBytes), keepers, [.. reply.Chosen.Select(it => it.Name).Order(NaturalOrder.Instance)], etcd);
@@ -32,6 +29,15 @@ internal static class InfoStatusCommand
             run.Warn(warning.Replace(", then see 'crux info status'", "", StringComparison.Ordinal).Replace(" See 'crux info status'.", "", StringComparison.Ordinal));
         return isUp ? ExitCode.Ok : ExitCode.No;
     }
+
+    private static string StateOf(KeeperStatus keeper) => KeeperHealth.FaultOf(keeper) switch
+    {
+        KeeperFault.Lost => "lost",
+        KeeperFault.Disk => "disk",
+        KeeperFault.Silent => "away",
+        KeeperFault.Stalled => "stalled",
+        _ => "up",
+    };
 
     private static void Print(InfoStatusJson status, Terminal terminal)
     {
@@ -57,5 +63,8 @@ internal static class InfoStatusCommand
                 new Cell(state, keeper.State == "up" ? Tone.Good : Tone.Warn));
         }
         table.Write(terminal);
+        // For the other states the table says it all.
+        foreach (var keeper in status.Keepers.Where(it => it.Problem is not null && it.State is not ("away" or "lost")))
+            Paragraph.Write(terminal.Out, terminal, new Cell("!", Tone.Warn), new Cell($"{keeper.Name} {keeper.Problem}.").Text);
     }
 }

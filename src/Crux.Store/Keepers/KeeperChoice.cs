@@ -1,4 +1,5 @@
 using Crux.Store.Discovery;
+using Crux.Store.Raft;
 using Crux.Store.Wire;
 
 namespace Crux.Store.Keepers;
@@ -6,9 +7,6 @@ namespace Crux.Store.Keepers;
 /// <summary>Decides which nodes keep the store: 1, 3 or 5, spread over racks, unless the operator has chosen them.</summary>
 internal static class KeeperChoice
 {
-    /// <summary>A learner that lacks at most this many entries has caught up.</summary>
-    private const int CaughtUpEntries = 64;
-
     public static int CountFor(int nodes) => nodes >= 5 ? 5 : nodes >= 3 ? 3 : 1;
 
     /// <summary>The candidates in the order in which to add them: each is from the rack that has the fewest keepers by then. Ties keep their order.</summary>
@@ -27,6 +25,8 @@ internal static class KeeperChoice
     /// <param name="candidates">Nodes that could get a new replica.</param>
     public static RosterStep? Next(IReadOnlyList<KeeperStatus> keepers, IReadOnlyList<Member> candidates, GroupInfoOptions options)
     {
+        if (GiveUp(keepers, options) is { } givingUp)
+            return givingUp;
         var (isGone, isReady) = TestsOf(options);
 
         var voters = keepers.Where(it => !it.Keeper.Learner).ToList();
@@ -57,6 +57,8 @@ internal static class KeeperChoice
     /// <summary>The next change towards the nodes that the operator chose. Another node stands in for one that is gone, until it returns.</summary>
     public static RosterStep? Toward(IReadOnlySet<NodeId> chosen, IReadOnlyList<KeeperStatus> keepers, IReadOnlyList<Member> candidates, GroupInfoOptions options)
     {
+        if (GiveUp(keepers, options) is { } givingUp)
+            return givingUp;
         var (isGone, isReady) = TestsOf(options);
         bool IsChosen(KeeperStatus it) => chosen.Contains(InfoPeers.IdOf(it.Keeper));
 
@@ -73,7 +75,20 @@ internal static class KeeperChoice
         return 2 * voters.Count(it => !ReferenceEquals(it, surplus) && isReady(it)) > voters.Count - 1 ? new(Remove: surplus.Keeper) : null;
     }
 
+    /// <summary>Removes a learner that does not catch up, because it holds the place that another node could take.</summary>
+    private static RosterStep? GiveUp(IReadOnlyList<KeeperStatus> keepers, GroupInfoOptions options)
+    {
+        // A lost replica says nothing about its node, which may join again at once.
+        var learners = keepers.Where(it => it.Keeper.Learner && !it.Lost);
+        var stuck = learners.FirstOrDefault(it => Math.Max(it.StalledMs, it.LaggingMs) > options.GiveUpAfter.TotalMilliseconds);
+        return stuck is null ? null : new(Remove: stuck.Keeper) { GivesUp = true };
+    }
+
+    // A voter that lacks the snapshot or does not append raises the majority, and can't help to reach it.
+    private static bool KeepsUp(KeeperStatus keeper, GroupInfoOptions options) =>
+        !keeper.Copying && keeper.Behind <= CatchUp.CaughtUpEntries && keeper.StalledMs < options.ElectionTimeout.TotalMilliseconds;
+
     private static (Predicate<KeeperStatus> Gone, Predicate<KeeperStatus> Ready) TestsOf(GroupInfoOptions options) => (
         it => it.Lost || it.SilentMs > options.ReplaceAfter.TotalMilliseconds,
-        it => !it.Lost && it.SilentMs < options.ElectionTimeout.TotalMilliseconds && it.Behind <= CaughtUpEntries);
+        it => !it.Lost && it.SilentMs < options.ElectionTimeout.TotalMilliseconds && KeepsUp(it, options));
 }

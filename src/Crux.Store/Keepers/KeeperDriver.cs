@@ -19,6 +19,8 @@ internal sealed class KeeperDriver(
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1), CompactionPause = TimeSpan.FromMinutes(1), RepairWarningTime = TimeSpan.FromDays(1);
 
+    private static readonly TimeSpan SpaceCheckPeriod = TimeSpan.FromSeconds(1);
+
     private readonly BlockingCollection<Action> _inbox = new(MaxInputs);
     private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<(ulong Leader, TaskCompletionSource<List<RaftMessage>> Replies)> _exchanges = [];
@@ -27,6 +29,9 @@ internal sealed class KeeperDriver(
     private Replica? _replica;
     private ulong? _id;
     private string? _problem;
+    private string? _diskFailure;
+    private string? _lowSpace;
+    private Instant _spaceCheckAt;
     private bool _writeFailed;
     private Instant _retryAt, _compactAt, _ledAt;
     private Instant _verifiedAt = clock.Now();
@@ -196,6 +201,7 @@ internal sealed class KeeperDriver(
             if (_problem is null)
                 reporter.DiskFailed(file.Path, problem.Message);
             _problem = $"Group info can't use {file.Path}: {problem.Message.TrimEnd('.')}. Free space or repair the disk, then see 'crux info status'.";
+            _diskFailure = problem.Message;
             _writeFailed |= _replica is { Raft.Log.Roster.Keepers.Count: > 1 };
             _replica?.Close();
             (_replica, _unstarted, _id, _retryAt) = (null, null, null, clock.Now() + RetryPause);
@@ -219,6 +225,7 @@ internal sealed class KeeperDriver(
                 reporter.LogDamaged(kept, damage.Message);
                 _problem = $"This node's log of group info is unusable, because {damage.Message}. It was moved to {kept}. See 'crux info status'.";
             }
+            _diskFailure = null;
             (_id, _ledAt) = (_unstarted?.Store.Replica ?? 0, clock.Now());
         }
         if (_unstarted is var (store, saved) && births.Birth is { } birth)
@@ -264,15 +271,35 @@ internal sealed class KeeperDriver(
         return damage;
     }
 
+    // The log has some room reserved, so writes still succeed for a while on a disk that is already full.
+    private string? FindSpaceProblem(Instant now)
+    {
+        if (_replica is null)
+            return null;
+        if (now >= _spaceCheckAt)
+        {
+            _spaceCheckAt = now + SpaceCheckPeriod;
+            _lowSpace = file.ReadFreeBytes() < RecoveryBytes ? $"less than {RecoveryBytes >> 20} MiB is free" : null;
+        }
+        return _replica.SpaceProblem ?? _lowSpace;
+    }
+
     private void Publish()
     {
         var (before, now) = (_view, clock.Now());
         if (_replica is { Raft.Leader: not 0 })
             _ledAt = now;
         var status = _replica is { Raft.IsEstablished: true } ? _replica.Describe(now) : null;
-        var full = _replica?.SpaceProblem is { } space ? $"Group info has no room on this node's disk: {space.TrimEnd('.')}. Free space, then see 'crux info status'." : null;
+        var space = FindSpaceProblem(now);
+        var full = space is null ? null
+            : $"Group info has no room on this node's disk: {space.TrimEnd('.')}. Free space, then see 'crux info status'.";
         var problem = _problem ?? full ?? (now < _repair.Until ? _repair.Warning : null);
-        _view = new KeeperView(_id, _replica?.Raft.Log.Roster, _replica?.Leader, status, problem) { LedAt = _ledAt, SizeBytes = _replica?.State.SizeBytes ?? 0 };
+        _view = new KeeperView(_id, _replica?.Raft.Log.Roster, _replica?.Leader, status, problem)
+        {
+            LedAt = _ledAt,
+            SizeBytes = _replica?.State.SizeBytes ?? 0,
+            DiskProblem = (_diskFailure ?? space ?? "").TrimEnd('.'),
+        };
         if (before.Status is null && status is not null)
             reporter.Leading(status.Term);
         if ((before.Status is null) != (status is null) || before.Leader?.Replica != _view.Leader?.Replica)

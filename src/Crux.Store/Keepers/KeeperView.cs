@@ -12,6 +12,9 @@ internal sealed record KeeperView(ulong? Replica, Roster? Roster = null, Keeper?
     /// <summary>When a leader was last heard, or the log was opened or offered to one.</summary>
     public Instant LedAt { get; init; }
 
+    /// <summary>Why the log can't be written now, as the leader is told; empty if it can.</summary>
+    public string DiskProblem { get; init; } = "";
+
     /// <summary>The size of the store, as far as this replica has applied it.</summary>
     public long SizeBytes { get; init; }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
+using Crux.Machines.Registry;
 using Crux.Store.Discovery;
 using Crux.Store.Wire;
 using Grpc.Core;
@@ -22,9 +23,13 @@ internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Action<N
     private readonly Dictionary<NodeId, ChannelWriter<RaftMessage>> _queues = [];
     private readonly ConcurrentDictionary<ulong, NodeId> _senders = new();
     private readonly ConcurrentDictionary<ulong, bool> _lost = new();
+    private readonly ConcurrentDictionary<ulong, string> _diskProblems = new();
 
     /// <summary>Whether a replica's node has said that it no longer has that log.</summary>
     public bool IsLost(ulong replica) => _lost.ContainsKey(replica);
+
+    /// <summary>What a replica's node last said about its disk; empty if nothing is wrong, or it no longer answers.</summary>
+    public string DiskProblemOf(ulong replica) => _diskProblems.GetValueOrDefault(replica, "");
 
     /// <summary>Notes where a replica is, since a follower must answer a leader that its roster does not name yet.</summary>
     public void Remember(ulong replica, NodeId node) => Put(_senders, replica, node);
@@ -45,6 +50,17 @@ internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Action<N
         if (!table.ContainsKey(replica) && table.Count >= MaxRemembered)
             table.Clear();
         table[replica] = value;
+    }
+
+    private void NoteDisk(RaftBatch batch, string problem)
+    {
+        foreach (var message in batch.Messages)
+        {
+            if (problem.Length > 0)
+                Put(_diskProblems, message.To, OneLine.Of(problem));
+            else
+                _diskProblems.TryRemove(message.To, out _);
+        }
     }
 
     private ChannelWriter<RaftMessage> QueueOf(NodeId node)
@@ -69,10 +85,14 @@ internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Action<N
             for (var bytes = 0; bytes < BatchBytes && queue.TryRead(out var message); bytes += message.CalculateSize())
                 batch.Messages.Add(message);
             if (peers.View.Find(node) is not { } member)
+            {
+                NoteDisk(batch, "");
                 continue;
+            }
             try
             {
                 var receipt = await peers.CallAsync(member, (client, call) => client.DeliverAsync(batch, call), DeliveryLimit, stopping);
+                NoteDisk(batch, receipt.DiskProblem);
                 if (receipt.Replies.Count > 0)
                     receive(node, receipt.Replies);
                 foreach (var message in batch.Messages.Where(message => receipt.HasReplica && message.To != receipt.Replica && !IsLost(message.To)))
@@ -86,6 +106,7 @@ internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Action<N
             catch (RpcException)
             {
                 // Raft treats this as lost messages.
+                NoteDisk(batch, "");
             }
         }
     }

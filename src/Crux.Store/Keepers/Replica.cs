@@ -93,6 +93,7 @@ internal sealed class Replica
         Raft.Tick(now);
         DropStaleRequests();
         var messages = Raft.TakeMessages();
+        Raft.Replication?.Observe(now);
         if (Raft.Log.TakeUnsaved() is { } record)
             _store.Save(record);
         Apply();
@@ -128,7 +129,7 @@ internal sealed class Replica
         Keepers =
         {
             Raft.Log.Roster.Keepers.Select(keeper => Raft.Replication!.Find(keeper.Replica) is { } follower
-                ? new KeeperStatus { Keeper = keeper, Behind = Math.Max(0, Raft.Commit - follower.Match), SilentMs = (long)(now - follower.HeardAt).TotalMilliseconds }
+                ? DescribeFollower(keeper, follower, now)
                 : new KeeperStatus { Keeper = keeper, Leads = true }),
         },
     };
@@ -146,6 +147,16 @@ internal sealed class Replica
     private static string FullProblem(Command command) => command.ByApplication
         ? $"Group info is full for applications, which can fill it up to {InfoLimits.MaxStoreBytesForApps >> 20} MiB. Delete keys; see 'crux info list'."
         : $"Group info is full: it holds at most {InfoLimits.MaxStoreBytes >> 20} MiB. Delete keys with 'crux info delete'.";
+
+    private KeeperStatus DescribeFollower(Keeper keeper, Progress follower, Instant now) => new()
+    {
+        Keeper = keeper,
+        Behind = Math.Max(0, Raft.Commit - follower.Match),
+        SilentMs = (long)(now - follower.HeardAt).TotalMilliseconds,
+        Copying = follower.CatchUp.IsCopying,
+        StalledMs = (long)follower.CatchUp.StalledFor(now).TotalMilliseconds,
+        LaggingMs = (long)follower.CatchUp.LaggingFor(now).TotalMilliseconds,
+    };
 
     private Reply Inspect(InspectRequest request)
     {

@@ -12,14 +12,17 @@ internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport,
 
     private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(2), OldVersionPause = TimeSpan.FromMinutes(1);
 
-    private readonly Dictionary<(NodeId, uint Incarnation), Instant> _refusedUntil = [];
+    private readonly CandidatePauses _pauses = new();
 
-    /// <summary>Marks the keepers that will never answer again.</summary>
-    public StoreStatus MarkLost(StoreStatus status)
+    /// <summary>Adds what Raft does not know: which keepers will never answer again, and which can't write their logs.</summary>
+    public StoreStatus MarkFaults(StoreStatus status)
     {
         var marked = status.Clone();
         foreach (var it in marked.Keepers)
+        {
             it.Lost = !it.Leads && (transport.IsLost(it.Keeper.Replica) || peers.View.ShutOut.Contains(InfoPeers.IdOf(it.Keeper)));
+            it.DiskProblem = it.Leads ? keeper.View.DiskProblem : transport.DiskProblemOf(it.Keeper.Replica);
+        }
         return marked;
     }
 
@@ -28,7 +31,7 @@ internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport,
     {
         if (keeper.View is not { Status: { } status, Roster: { } roster })
             return false;
-        var keepers = MarkLost(status).Keepers;
+        var keepers = MarkFaults(status).Keepers;
         // Find starts to fetch a chosen node's key in a large flock.
         var chosen = status.Chosen.Select(it => peers.Find(it)?.Id ?? InfoPeers.IdOf(it)).ToHashSet();
         var step = chosen.Count > 0 ? KeeperChoice.Toward(chosen, keepers, Candidates(keepers), options) : KeeperChoice.Next(keepers, Candidates(keepers), options);
@@ -50,6 +53,12 @@ internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport,
         {
             Change(roster, [.. others, new Keeper(promoted) { Learner = false }], () => reporter.Promoted(promoted.Name));
         }
+        else if (step is { GivesUp: true, Remove: { } stuck })
+        {
+            if (peers.Find(stuck) is { } member)
+                _pauses.Pause(member, clock.Now() + CandidatePauses.AfterGivingUp);
+            Change(roster, others, () => reporter.LearnerGivenUp(stuck.Name));
+        }
         else if (step?.Remove is { } removed)
         {
             if (removed.Replica == keeper.View.Replica)
@@ -62,11 +71,9 @@ internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport,
 
     private List<Member> Candidates(IEnumerable<KeeperStatus> keepers)
     {
-        var now = clock.Now();
-        foreach (var expired in _refusedUntil.Where(pair => pair.Value <= now).ToList())
-            _refusedUntil.Remove(expired.Key);
         var taken = keepers.Where(it => !it.Lost).Select(it => InfoPeers.IdOf(it.Keeper)).ToHashSet();
-        return [.. peers.View.Members.Where(member => member.Status == MemberStatus.Alive && !taken.Contains(member.Id) && !_refusedUntil.ContainsKey((member.Id, member.Incarnation)))];
+        var free = peers.View.Members.Where(member => member.Status == MemberStatus.Alive && !taken.Contains(member.Id));
+        return _pauses.Filter(free, clock.Now());
     }
 
     private void Change(Roster planned, List<Keeper> keepers, Action report) => keeper.Post((replica, now) =>
@@ -84,8 +91,8 @@ internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport,
         }
         catch (RpcException problem)
         {
-            lock (_refusedUntil)
-                _refusedUntil[(member.Id, member.Incarnation)] = clock.Now() + (problem.StatusCode == StatusCode.Unimplemented ? OldVersionPause : RefusalPause);
+            lock (_pauses)
+                _pauses.Pause(member, clock.Now() + (problem.StatusCode == StatusCode.Unimplemented ? OldVersionPause : RefusalPause));
             return null;
         }
     }

@@ -5,6 +5,16 @@ namespace Crux.Store.Raft;
 /// <summary>What the leader knows about one follower.</summary>
 internal sealed class Progress
 {
+    /// <summary>Call it before the entry that the follower should get first is appended.</summary>
+    public Progress(RaftLog log, Instant now)
+    {
+        Next = log.LastIndex + 1;
+        HeardAt = now;
+        CatchUp = new CatchUp(this, log, Next);
+    }
+
+    public CatchUp CatchUp { get; }
+
     /// <summary>The last entry known to be on its disk.</summary>
     public long Match { get; set; }
 

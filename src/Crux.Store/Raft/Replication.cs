@@ -27,7 +27,14 @@ internal sealed class Replication(ulong self, RaftLog log, GroupInfoOptions opti
         foreach (var gone in _followers.Keys.Except(roster.Keepers.Select(keeper => keeper.Replica)).ToList())
             _followers.Remove(gone);
         foreach (var keeper in roster.Keepers.Where(keeper => keeper.Replica != self))
-            _followers.TryAdd(keeper.Replica, new Progress { Next = log.LastIndex + 1, HeardAt = now });
+            _followers.TryAdd(keeper.Replica, new Progress(log, now));
+    }
+
+    /// <summary>Updates each follower's <see cref="CatchUp"/>.</summary>
+    public void Observe(Instant now)
+    {
+        foreach (var follower in _followers.Values)
+            follower.CatchUp.Observe(now);
     }
 
     /// <summary>Sends new entries to every follower that is ready for them. A heartbeat also reaches the others, and starts a read round.</summary>

@@ -13,6 +13,20 @@ internal sealed class DiskLogFile(string path) : ILogFile
 
     public byte[]? Read() => DurableFile.IsThere(path) ? File.ReadAllBytes(path) : null;
 
+    /// <summary>The free space on the file's disk; null if the file system does not tell.</summary>
+    public long? ReadFreeBytes()
+    {
+        try
+        {
+            var disk = new DriveInfo(System.IO.Path.GetFullPath(path));
+            return disk.TotalSize > 0 ? disk.AvailableFreeSpace : null;
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Drops the file from the page cache, so that the next read tests the disk.</summary>
     public void Evict()
     {

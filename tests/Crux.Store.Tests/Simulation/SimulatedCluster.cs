@@ -55,6 +55,9 @@ internal sealed class SimulatedCluster
     /// <summary>Whether messages from one node to another are dropped.</summary>
     public bool[,] Cut { get; } = new bool[Size, Size];
 
+    /// <summary>Whether a message to a node is dropped on arrival.</summary>
+    public Func<int, RaftMessage, bool> Drops { get; set; } = (_, _) => false;
+
     /// <summary>How many messages in a hundred are lost. As many are repeated, and as many are very late.</summary>
     public int FaultPercent { get; set; }
 
@@ -99,6 +102,17 @@ internal sealed class SimulatedCluster
 
     public void Heal() => Array.Clear(Cut);
 
+    /// <summary>Lets only heartbeats reach a node, so that it answers and appends nothing.</summary>
+    public void Stall(int node) => Drops = (to, message) => to == node && HasData(message);
+
+    public static bool HasData(RaftMessage message) => message.Entries.Count > 0 || message.Snapshot is { Data.IsEmpty: false };
+
+    public void RunFor(TimeSpan span)
+    {
+        for (var end = Now + span; Now < end;)
+            Step();
+    }
+
     public void RunUntil(Func<bool> holds)
     {
         for (var steps = 0; !holds(); steps++, Step())
@@ -111,7 +125,7 @@ internal sealed class SimulatedCluster
         while (_network.TryPeek(out var flight, out var due) && due.Item1 <= Now)
         {
             _network.Dequeue();
-            if (NodeOf(flight.Message.To) is >= 0 and var to && !Cut[flight.From, to])
+            if (NodeOf(flight.Message.To) is >= 0 and var to && !Cut[flight.From, to] && !Drops(to, flight.Message))
                 Replicas[to]?.Raft.Receive(Now, flight.Message);
         }
         for (var node = 0; node < Size; node++)
