@@ -13,11 +13,14 @@ internal sealed class OperatorShell(RunningFlock flock, FulcrumHost node, string
     /// <summary>False in a user namespace with one uid, where instances run as its root.</summary>
     public static bool IsMachinesRoot => Environment.IsPrivilegedProcess && File.ReadAllText("/proc/self/uid_map").Contains($"{uint.MaxValue}", StringComparison.Ordinal);
 
+    /// <summary>The <c>crux</c> that scripts call; today's by default.</summary>
+    public string Cli { get; init; } = Programs.CruxCli;
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     public LabProcess Start(string script) => node.Host.Start($"shell{Interlocked.Increment(ref _scripts)}", "env", ["-C", folder, "sh", "-ec", $"exec 2>&1\n{CruxFunction}\n{script}"], new Dictionary<string, string>
     {
-        ["PATH"] = $"{Path.GetDirectoryName(Programs.CruxCli)}:{Environment.GetEnvironmentVariable("PATH")}",
+        ["PATH"] = $"{Path.GetDirectoryName(Cli)}:{Environment.GetEnvironmentVariable("PATH")}",
         ["LAB"] = flock.Flock.Lab.Directory.FullName,
         ["CRUX__SOCKET"] = node.Socket,
         ["CRUX__OPERATOR_KEY"] = flock.Flock.Lab.Directory.In("lab.operator"),

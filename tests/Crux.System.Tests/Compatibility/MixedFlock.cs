@@ -1,0 +1,95 @@
+using Crux.System.Tests.Lab;
+using Crux.System.Tests.Running;
+
+namespace Crux.System.Tests.Compatibility;
+
+/// <summary>Chooses which release each node of a flock runs, and which one leads. At most one daemon is down at a time.</summary>
+internal sealed class MixedFlock(RunningFlock flock)
+{
+    /// <summary>Where each node serves S3, in its own network namespace.</summary>
+    public const string S3Address = "127.0.0.1:9000";
+
+    /// <summary>The test fails if so many elections don't give the wanted leader.</summary>
+    private const int MaxElections = 12;
+
+    public IReadOnlyList<FulcrumHost> Nodes => flock.Nodes;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    /// <summary>Starts release 0.2.0 on every node, and seals the flock with its CLI.</summary>
+    public async Task StartOldAsync()
+    {
+        foreach (var node in Nodes)
+            Start(node, Release.Old);
+        await flock.Flock.WhenWholeAsync(Nodes, RunningFlock.Limit, Cancel);
+        await Shell(Release.Old).RunAsync($"crux flock seal --expect {Nodes.Count}");
+        await WhenSettledAsync();
+    }
+
+    public List<FulcrumHost> NodesOf(Release release) => [.. Nodes.Where(node => node.Program == release.Fulcrum)];
+
+    /// <summary>A shell with the CLI of a release, on the given node or else on the first.</summary>
+    public OperatorShell Shell(Release release, FulcrumHost? node = null) =>
+        new(flock, node ?? Nodes[0], flock.Flock.Lab.Directory.FullName) { Cli = release.Cli };
+
+    public Task<FulcrumHost> LeaderAsync() => WhenElectedAsync(Nodes);
+
+    /// <summary>Replaces a node's daemon with today's. Its launcher keeps running, as it does with <c>crux update fulcrum</c>.</summary>
+    public async Task UpgradeAsync(FulcrumHost node)
+    {
+        await RestartAsync(node, Release.Today, LabSignal.Terminate);
+        await WhenSettledAsync();
+    }
+
+    /// <summary>Restarts the leader's daemon until a node of the wanted release leads. No node changes its release.</summary>
+    public async Task ElectAsync(Release wanted)
+    {
+        for (var elections = 0; ; elections++)
+        {
+            var leader = await LeaderAsync();
+            if (leader.Program == wanted.Fulcrum)
+                break;
+            Assert.True(elections < MaxElections, $"No node with {wanted.Fulcrum} leads after {elections} elections.");
+
+            // A leader that stops names its successor, and two nodes may always name each other. After a crash any voter can win.
+            var signal = elections == 0 ? LabSignal.Terminate : LabSignal.Kill;
+            await RestartAsync(leader, wanted == Release.Old ? Release.Today : Release.Old, signal);
+        }
+        await WhenSettledAsync();
+    }
+
+    private static void Start(FulcrumHost node, Release release)
+    {
+        node.Program = release.Fulcrum;
+        node.Start("--s3", S3Address);
+    }
+
+    private async Task RestartAsync(FulcrumHost node, Release release, LabSignal signal)
+    {
+        await Shell(Release.Old, node).UntilAsync($"crux node safe-to-stop {node.Name}");
+        node.Process.Signal(signal);
+        await node.Process.WaitForExitAsync(RunningFlock.Limit, Cancel);
+
+        // A leader that returned before the election could win it.
+        await WhenElectedAsync([.. Nodes.Where(other => other != node)]);
+        Start(node, release);
+        await flock.Flock.WhenWholeAsync(Nodes, RunningFlock.Limit, Cancel);
+    }
+
+    /// <summary>Waits until the given nodes agree on an elected leader among them.</summary>
+    private async Task<FulcrumHost> WhenElectedAsync(IReadOnlyList<FulcrumHost> nodes)
+    {
+        FulcrumHost? leader = null;
+        await Eventually.HoldsAsync(RunningFlock.Limit, async () =>
+        {
+            var statuses = await Task.WhenAll(nodes.Select(node => node.StatusAsync()));
+            var names = statuses.Select(status => status is { LeaderFenced: true } ? status.LeaderName : "nobody").ToList();
+            leader = nodes.FirstOrDefault(node => names.TrueForAll(name => name == node.Name));
+            return leader is null ? $"The nodes follow {string.Join(", ", names)}." : null;
+        }, Cancel);
+        return leader!;
+    }
+
+    // A new proctor changes nothing at first. Only after that wait can a test see whether it stops something.
+    private Task<string> WhenSettledAsync() => Shell(Release.Old).UntilAsync("""crux ps --json | grep -q '"complete":true'""");
+}
