@@ -41,6 +41,7 @@ Bench[] benches =
     Starved.Bench,
     EtcdContest.Bench,
     PlacementContest.Bench,
+    ChangeCost.Bench,
     UpdateContest.Bench,
     ProgramsContest.Bench,
     HordesBench.Bench,
@@ -48,7 +49,8 @@ Bench[] benches =
     PasticheBench.Bench,
     BegatContest.Bench,
 ];
-var chosen = args.Length == 0 ? benches : [.. benches.Where(bench => args.Contains(bench.Name))];
+// A run of all benches gets the rows of 'changes' with those of 'placement'.
+var chosen = benches.Where(bench => args.Length == 0 ? bench != ChangeCost.Bench : args.Contains(bench.Name)).ToArray();
 if (chosen.Length == 0 || args.Any(name => benches.All(bench => bench.Name != name)))
 {
     Console.Error.WriteLine($"Usage: bench/run [NAME...]\nBenches: {string.Join(", ", benches.Select(bench => bench.Name))}");

@@ -7,6 +7,9 @@ internal sealed class CruxScheduler(LabFlock flock) : IScheduler
 {
     public string[] Flags { get; init; } = [];
 
+    /// <summary>The node that commands are given to.</summary>
+    public FulcrumHost Asked { get; set; } = flock.Nodes[0];
+
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         foreach (var node in flock.Nodes)
@@ -37,7 +40,7 @@ internal sealed class CruxScheduler(LabFlock flock) : IScheduler
 
     public async Task<string> CruxAsync(string[] arguments, CancellationToken cancellationToken, int expected = 0)
     {
-        var crux = flock.Lab.Start("crux", Programs.CruxCli, ["--socket", flock.Nodes[0].Socket, "--operator-key", flock.Lab.Directory.In("lab.operator"), .. arguments]);
+        var crux = flock.Lab.Start("crux", Programs.CruxCli, ["--socket", Asked.Socket, "--operator-key", flock.Lab.Directory.In("lab.operator"), .. arguments]);
         if (await crux.WaitForExitAsync(PlacementContest.Limit, cancellationToken) != expected)
             throw new InvalidOperationException(crux.Story);
         return crux.Out;

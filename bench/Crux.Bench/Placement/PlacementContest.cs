@@ -21,10 +21,11 @@ internal static class PlacementContest
     public static Bench Bench { get; } = new(
         "placement",
         "Three nodes of Crux, then three of Nomad, in network namespaces. Each runs and stops one process per node, rests, starts 30 processes, and loses a node that does not lead. "
-        + "Memory is the PSS of everything on the nodes but those processes. The planner runs alone, on one thread.",
+        + "Memory is the PSS of everything on the nodes but those processes. The planner runs alone, on one thread. "
+        + $"The last five rows are those of 'bench/run {ChangeCost.Bench.Name}'. {ChangeCost.Bench.Story}",
         RunAsync)
     {
-        NotKept = Nomad is null ? "Not kept, because Nomad is missing: put it on PATH, or name it in CRUX_NOMAD." : null,
+        NotKept = Nomad is null ? "Not kept, because Nomad is missing: put it on PATH, or name it in CRUX_NOMAD." : ChangeSizes.NotKept,
     };
 
     private static async Task<IReadOnlyList<Row>> RunAsync(CancellationToken cancellationToken)
@@ -38,6 +39,7 @@ internal static class PlacementContest
             await using var lab = await NetLab.CreateAsync(Nodes, cancellationToken);
             nomad = await MeasureAsync(new NomadScheduler(lab, Nomad), lab.Hosts, cancellationToken);
         }
+        var changes = await ChangeCost.Bench.RunAsync(cancellationToken);
         return
         [
             Ratio($"apply to {Processes} processes running", crux.StartSeconds, nomad.StartSeconds, "s", 0.3),
@@ -45,6 +47,7 @@ internal static class PlacementContest
             Ratio("memory added for each process", crux.AddedMb, nomad.AddedMb, "MB", 0.05),
             Ratio("memory of an idle node, with Crux's launcher", crux.IdleMb, nomad.IdleMb, "MB", 1.0),
             .. planning,
+            .. changes,
         ];
     }
 
