@@ -71,7 +71,7 @@ internal sealed class ReleasedState(RunningFlock flock, MixedFlock mixed, Traced
     {
         foreach (var release in new[] { Release.Old, Release.Today })
         {
-            // While all nodes are old, no program of today may write anything.
+            // Today's CLI stays away until the upgrade begins: 'crux exec' writes to the store.
             if (release == Release.Old || mixed.NodesOf(Release.Today).Count > 0)
                 await AssertRecordsAsync(mixed.Shell(release));
         }
@@ -81,7 +81,8 @@ internal sealed class ReleasedState(RunningFlock flock, MixedFlock mixed, Traced
         // This also shows that the job has not run again, and that the reverted version has not come back.
         Assert.Equal(_starts, FirstStarts());
         var pids = flock.Pids(TracedPrograms.ServiceCommand);
-        Assert.Empty(_pids.Except(pids));
+        var ended = _pids.Except(pids).ToList();
+        Assert.True(ended.Count == 0, $"These processes have ended: {string.Join(", ", ended)}. 'crux ps' in the output names them.");
         _pids = pids;
         AssertOldLaunchersRun();
     }
