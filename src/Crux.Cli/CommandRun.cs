@@ -4,6 +4,7 @@ using Crux.Cli.Hordes;
 using Crux.Cli.Json;
 using Crux.Cli.Text;
 using Crux.Protos;
+using Crux.Scheduling.Changes;
 using Grpc.Core;
 
 namespace Crux.Cli;
@@ -19,6 +20,8 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
     public ParseResult Parsed => parsed;
 
     public bool IsJson => parsed.GetValue(options.Json);
+
+    public bool AllowsStop => parsed.GetValue(options.AllowStop);
 
     public TimeSpan Timeout => IsGiven(options.Timeout) ? parsed.GetValue(options.Timeout) : GlobalOptions.DefaultTimeout;
 
@@ -222,6 +225,7 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         StatusCode.Unimplemented => (ExitCode.Refused,
             "This node's fulcrum doesn't know that command: its version differs from crux's. Compare 'crux --version' with 'fulcrum --version'."),
         StatusCode.PermissionDenied => (ExitCode.Refused, problem.Status.Detail),
+        StatusCode.FailedPrecondition when problem.Trailers.Get(StopText.Trailer) is not null => (ExitCode.No, problem.Status.Detail),
         StatusCode.FailedPrecondition => (ExitCode.Refused, problem.Status.Detail),
         StatusCode.Unavailable or StatusCode.Internal when problem.Status.DebugException is not null && Host is { } host => (ExitCode.Refused,
             $"The node at {host} ended the connection. Possible causes: it does not accept this operator key, the key has too many connections, the network failed, or the node is stopping. See 'crux operator list' on a node. The key of a horde needs --horde."),

@@ -73,6 +73,7 @@ internal static class CruxCommand
             Placement.PreviewCommands.CreatePlan(terminal, options),
             Placement.ApplyCommand.Create(terminal, options),
             Placement.UpdateCommand.Create(terminal, options),
+            Placement.HoldCommand.Create(terminal, options),
             Placement.ListsCommand.Create(terminal, options),
             Placement.ChangeCommands.CreateDelete(terminal, options),
             Placement.PsCommand.Create(terminal, options),

@@ -14,6 +14,9 @@ internal static class IntentKeys
     /// <summary>Followed by a list's name; the value is the signed list.</summary>
     public const string Lists = Prefix + "lists/";
 
+    /// <summary>Followed by a list's name; the value is a <see cref="ServiceTable"/>.</summary>
+    public const string Tables = Prefix + "tables/";
+
     /// <summary>Written with every list, so that two lists that conflict can't be applied at the same time.</summary>
     public const string ListsLock = Prefix + "lists-lock";
 
@@ -55,4 +58,29 @@ internal static class IntentKeys
 
     /// <summary>The current proctor's epoch, in decimal digits.</summary>
     public const string Epoch = Prefix + "epoch";
+
+    /// <summary>A <see cref="ProctorRecord"/>.</summary>
+    public const string Proctor = Prefix + "proctor";
+
+    /// <summary>Followed by a node's id; the value is an <see cref="ExpectedNode"/>.</summary>
+    public const string Nodes = Prefix + "nodes/";
+
+    /// <summary>A <see cref="HoldRecord"/> while proctor waits for missing nodes.</summary>
+    public const string NodeHold = Prefix + "holds/nodes";
+
+    /// <summary>A <see cref="HoldRecord"/> while an operator has yet to compare the store with what runs.</summary>
+    public const string StoreHold = Prefix + "holds/store";
+
+    /// <summary>Followed by any name; the value is a <see cref="StopOrder"/>.</summary>
+    public const string StopOrders = Prefix + "stop-orders/";
+
+    /// <summary>Space that proctor gives up when the store is full. It is outside <see cref="Prefix"/>, so commands don't read it.</summary>
+    public const string Reserve = "crux/proctor-reserve";
+
+    /// <summary>A key up to its last slash, and the rest.</summary>
+    public static (string Folder, string Name) Split(string key)
+    {
+        var end = key.LastIndexOf('/') + 1;
+        return (key[..end], key[end..]);
+    }
 }

@@ -20,6 +20,9 @@ public sealed record KhanList(IReadOnlyList<Service> Services, IReadOnlyList<Kha
     /// <summary>Reading stops after this many errors.</summary>
     public const int MaxErrors = 50;
 
+    /// <summary>The text of each <c>let</c> statement with standard spacing, by the name of its set.</summary>
+    public IReadOnlyDictionary<string, string> Sets { get; init; } = new Dictionary<string, string>();
+
     /// <summary>Parses and checks a list. Never throws for bad text.</summary>
     /// <param name="horde">If given, services get their full names, except after <c>uses</c> and in templates.</param>
     public static KhanList Read(string text, string horde = "")
@@ -32,6 +35,6 @@ public sealed record KhanList(IReadOnlyList<Service> Services, IReadOnlyList<Kha
         ListChecker.Check(services, names, tokens);
         return tokens.Errors.Count > 0
             ? new([], [.. tokens.Errors.OrderBy(error => error.Line).ThenBy(error => error.Column)])
-            : new([.. services.Select(it => it.Service).OrderBy(service => service.Name, StringComparer.Ordinal)], []);
+            : new([.. services.Select(it => it.Service).OrderBy(service => service.Name, StringComparer.Ordinal)], []) { Sets = names.Lines };
     }
 }

@@ -14,6 +14,8 @@ public sealed class NodeFilter
 
     private NodeFilter(NodeSet set) => _set = set;
 
+    internal NodeSet Set => _set;
+
     /// <summary>Parses a set. Never throws for bad text.</summary>
     public static bool TryRead(string text, [NotNullWhen(true)] out NodeFilter? filter, [NotNullWhen(false)] out string? problem)
     {

@@ -8,9 +8,6 @@ namespace Crux.Overlay;
 /// <summary>Finds out which voters and keepers answer now. The view alone lists a dead machine for some seconds.</summary>
 internal static class QuorumProbe
 {
-    /// <summary>A keeper that is further behind, or has been silent for longer, does not count.</summary>
-    private const int MaxBehindEntries = 16, MaxSilentMs = 1500;
-
     public static async Task<IReadOnlyList<Quorum>> RunAsync(NodeContext node, CancellationToken cancellationToken)
     {
         var keepers = (await KeeperQuery.ListAsync(node, cancellationToken)).Where(it => !it.Keeper.Learner).ToList();
@@ -22,7 +19,7 @@ internal static class QuorumProbe
         var alive = view.Members.Where(member => member.Status == MemberStatus.Alive).ToList();
         // A node that lost its log may be listed twice, and the lost replica still counts towards the size of the set.
         var healthyKeepers = keepers.Select(it => (Id: NodeId.Read(it.Keeper.Node.Span), Status: it)).GroupBy(it => it.Status.Lost ? $"lost {it.Status.Keeper.Replica}" : it.Id.ToString())
-            .ToDictionary(same => same.Key, same => same.All(it => answers[it.Id] && it.Status is { Lost: false, Behind: <= MaxBehindEntries, SilentMs: <= MaxSilentMs }));
+            .ToDictionary(same => same.Key, same => same.All(it => answers[it.Id] && KeeperHealth.IsHealthy(it.Status)));
         return
         [
             new Quorum("voters", view.Voters.ToDictionary(id => id.ToString(), id => answers[id]), alive.Count),

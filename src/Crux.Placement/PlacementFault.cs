@@ -1,3 +1,4 @@
+using Crux.Scheduling.Changes;
 using Grpc.Core;
 
 namespace Crux.Placement;
@@ -6,6 +7,10 @@ namespace Crux.Placement;
 internal static class PlacementFault
 {
     public static RpcException Refused(string message) => new(new Status(StatusCode.FailedPrecondition, message));
+
+    /// <summary>A refusal that <c>--allow-stop</c> would lift.</summary>
+    public static RpcException WouldStop(string message) =>
+        new(new Status(StatusCode.FailedPrecondition, message), new Metadata { { StopText.Trailer, "1" } });
 
     /// <summary>Whether a call to another node failed in one of the ways that a network allows.</summary>
     public static bool IsOfNetwork(Exception problem) => problem is RpcException or IOException or OperationCanceledException or InvalidOperationException;

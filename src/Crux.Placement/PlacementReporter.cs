@@ -28,6 +28,21 @@ internal sealed partial class PlacementReporter(ILoggerFactory loggers)
     [LoggerMessage(EventId = 6307, Level = LogLevel.Debug, Message = "Picket did not take a request for {Id}, which will be repeated: {Problem}")]
     public partial void PicketUnavailable(string id, string problem);
 
+    [LoggerMessage(EventId = 6308, Level = LogLevel.Warning, Message = "Proctor is on hold. {Reason} See 'crux hold'.")]
+    private partial void HoldBegan(string reason);
+
+    [LoggerMessage(EventId = 6309, Level = LogLevel.Information, Message = "Proctor's hold has ended.")]
+    private partial void HoldEnded();
+
+    /// <param name="reason">Null if there is no hold any more.</param>
+    public void HoldChanged(string? reason)
+    {
+        if (reason is null)
+            HoldEnded();
+        else
+            HoldBegan(reason);
+    }
+
     [LoggerMessage(EventId = 6700, Level = LogLevel.Warning, Message = "{Id} keeps its old files for now: {Problem}")]
     public partial void FilesDelayed(string id, string problem);
 

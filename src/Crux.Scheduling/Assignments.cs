@@ -5,15 +5,28 @@ namespace Crux.Scheduling;
 /// <summary>What follows from the messages between proctor and the deans.</summary>
 internal static class Assignments
 {
+    /// <summary>This release's <see cref="DeanReport.Level"/>.</summary>
+    public const uint Level = 1;
+
+    /// <summary>The most instances on one node.</summary>
+    public const int MaxPerNode = 1_000;
+
     /// <summary>What stands for an instance's id in a <see cref="ReeveView"/>: FNV-1a over its characters.</summary>
     public static ulong HashOf(string id) => id.Aggregate(14695981039346656037UL, (hash, c) => (hash ^ c) * 1099511628211UL);
 
     /// <summary>Active if nothing is said, and staged for a stage of a later version.</summary>
     public static TrafficStage StageOf(Traffic? traffic) => (TrafficStage)(traffic?.Stage ?? 0) is var stage && Enum.IsDefined(stage) ? stage : TrafficStage.Staged;
 
-    /// <summary>Whether two reports differ only in when they were sent, and in their epoch.</summary>
+    /// <summary>Whether two reports differ only in when they were sent.</summary>
     public static bool SaysTheSameAs(this DeanReport report, DeanReport other) =>
-        Equals(report.Inventory, other.Inventory) && report.Instances.Equals(other.Instances) && report.Views.Equals(other.Views) && report.Fetched.Equals(other.Fetched) && report.Volumes.Equals(other.Volumes);
+        report.Instances.Equals(other.Instances) && report.HasSameRestAs(other);
+
+    /// <summary>Whether two reports differ only in their instances, and in when they were sent.</summary>
+    public static bool HasSameRestAs(this DeanReport report, DeanReport other) =>
+        Equals(report.Inventory, other.Inventory) && report.Volumes.Equals(other.Volumes)
+        && report.Views.Equals(other.Views) && report.Followed.Equals(other.Followed)
+        && report.Fetched.Equals(other.Fetched) && report.Prepared.Equals(other.Prepared)
+        && (report.Epoch, report.StoreId, report.Level, report.Restarted) == (other.Epoch, other.StoreId, other.Level, other.Restarted);
 
     extension(Assignment assignment)
     {

@@ -20,6 +20,7 @@ public sealed partial class PlacementTests
         "System.IO.InvalidDataException", "Crux.Node.Systems.SignedDocument", "Crux.Node.Security.OperatorKey",
         "Crux.Store.InfoBatch", "Crux.Store.InfoCondition", "Crux.Store.InfoEntry", "Crux.Store.InfoListing", "Crux.Store.InfoTransaction",
         "Crux.Store.InfoWrite", "Crux.Store.Manifests.Manifest", "Crux.Store.Recovery.RestoreOrders",
+        "Crux.Store.Wire.Backup", "Crux.Store.Wire.Item",
         "Crux.Pastiche.Checksum", "Crux.Pastiche.ReleasedFiles", "Crux.Pastiche.Archives.ArtifactTree",
         "Crux.Picket.InstanceReflection", "Crux.Picket.VolumeId",
     ];

@@ -9,7 +9,6 @@ using Crux.Node.Security;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling;
 using Crux.Scheduling.Dean;
-using Crux.Scheduling.Proctor;
 
 namespace Crux.Placement.Tests;
 
@@ -33,6 +32,8 @@ public sealed class HordeTests : IDisposable
 
         Create("a", new() { Nodes = "label(web)", ExclusiveSinceUnixMs = 1 });
         Assign(3);
+        Assert.Equal(["n1 n2 n3 n4", "n1 n2 n3", "n1 n2 n3 n4", ""], Places());
+        _flock.AllowStop("web1", "b--web1");
         Assert.Equal(["n4", "n1 n2 n3", "n4", ""], Places());
 
         List<string> Places()
@@ -107,7 +108,7 @@ public sealed class HordeTests : IDisposable
         Create("a", new() { Nodes = "all", MemoryBytes = 32 << 20 });
         _flock.Run(5);
 
-        var verdict = new PlanPreview(_flock.Proctor, new() { Horde = "a", Revert = "a--web1" }, _flock.Now).Compute().Admission;
+        var verdict = _flock.Preview(new() { Horde = "a", Revert = "a--web1" }).Admission;
 
         Assert.StartsWith("memory would be 64MiB", Assert.Single(verdict.Violations).Text);
     }
@@ -151,7 +152,7 @@ public sealed class HordeTests : IDisposable
             Assert.Empty(Judge(Body("a", "run web1 {\n cpu 1\n memory 8MiB\n port http\n}")));
         }
 
-        List<(string, bool)> Judge(ListBody body) => [.. new PlanPreview(_flock.Proctor, new() { List = body }, _flock.Now).Compute().Admission.Violations.Select(it => (it.Rule, it.Denied))];
+        List<(string, bool)> Judge(ListBody body) => [.. _flock.Preview(new() { List = body }).Admission.Violations.Select(it => (it.Rule, it.Denied))];
     }
 
     [Fact]

@@ -35,7 +35,7 @@ public sealed class ProctorTests
     {
         var flock = Started(3, Web);
         flock.Write(IntentKeys.Lists + "shop", null);
-        flock.Invariant = () => Assert.Equal(flock.Running("web1").Count, StateView.Of(flock.Proctor, new StateRequest { List = "shop" }, flock.Now).Instances.Count);
+        flock.Invariant = () => Assert.Equal(flock.Running("web1").Count, StateView.Of(flock.Proctor.Snapshot, new StateRequest { List = "shop" }).Instances.Count);
         flock.Run(5);
         Assert.Empty(flock.Running("web1"));
     }
@@ -117,7 +117,7 @@ public sealed class ProctorTests
         Assert.Equal("n3 n3 n4 n4", flock.Where("web1"));
         flock.Write(IntentKeys.Rebalance, []);
         flock.Run(20);
-        Assert.Equal(("n1 n2 n3 n4", true), (flock.Where("web1"), flock.Proctor.IsBalanced));
+        Assert.Equal(("n1 n2 n3 n4", true), (flock.Where("web1"), !flock.State.Rebalancing));
         var before = flock.Pids("web1");
         flock.Apply(Web.Replace("/web", "/web2"));
         flock.RunUntil("done");
@@ -269,7 +269,7 @@ public sealed class ProctorTests
     public void A_preview_tells_the_steps_and_changes_nothing()
     {
         var flock = Started(4, Web + Ledger);
-        string Preview(PreviewRequest request) => string.Join(", ", new PlanPreview(flock.Proctor, request, flock.Now).Compute().Services
+        string Preview(PreviewRequest request) => string.Join(", ", flock.Preview(request).Services
             .SelectMany(service => service.Steps.Select(step => $"{step.Action} {service.Name} {step.From}>{step.To}")));
         Assert.Equal("", Preview(new() { List = SimulatedFlock.Body(Web + Ledger) }));
         Assert.Equal("stop ledger1 n1>, start web1 >n1", Preview(new() { List = SimulatedFlock.Body(Web.Replace("x4", "x5")) }));

@@ -1,5 +1,6 @@
 using Crux.Intent;
 using Crux.Placement.Tests.Simulation;
+using Crux.Scheduling.Proctor;
 
 namespace Crux.Placement.Tests;
 
@@ -9,7 +10,7 @@ public sealed class VolumeTests
 
     private readonly SimulatedFlock _flock = new(3);
 
-    private string Volumes => string.Join(", ", _flock.Proctor.Volumes.Select(it => $"{it.Id} {it.Node} {it.State}").Order());
+    private string Volumes => string.Join(", ", StateView.Of(_flock.Proctor.Snapshot, new() { IncludeVolumes = true }).Volumes.Select(it => $"{it.Id} {it.Node} {it.State}").Order());
 
     [Fact]
     public void Updates_reverts_restarts_and_a_deleted_list_keep_each_volume_on_its_node_with_one_process()

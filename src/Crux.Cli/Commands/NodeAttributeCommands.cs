@@ -1,5 +1,7 @@
 using System.CommandLine;
+using Crux.Cli.Files;
 using Crux.Cli.Json;
+using Crux.Cli.Placement;
 using Crux.Cli.Text;
 using Crux.Protos;
 
@@ -26,6 +28,7 @@ internal static class NodeAttributeCommands
             Examples = [("crux node set zone=b disk=nvme", "see them with 'crux members --attributes'")],
         };
         command.Add(pairs);
+        command.Add(options.AllowStop);
         command.SetAction((parsed, token) =>
         {
             var request = new SetAttributesRequest();
@@ -41,6 +44,7 @@ internal static class NodeAttributeCommands
         var keys = new Argument<string[]>("KEY") { Description = "Attributes to remove", Arity = ArgumentArity.OneOrMore };
         var command = new TaughtCommand("unset", "Removes attributes of this node.") { Examples = [("crux node unset zone", "as if it had never been set")] };
         command.Add(keys);
+        command.Add(options.AllowStop);
         command.SetAction((parsed, token) =>
             ChangeAsync(new CommandRun(terminal, options, parsed), new SetAttributesRequest { Unset = { parsed.GetValue(keys)! } }, token));
         return command;
@@ -49,7 +53,10 @@ internal static class NodeAttributeCommands
     private static Task<int> ChangeAsync(CommandRun run, SetAttributesRequest request, CancellationToken token) => run.AskAsync(
         async (node, stop) =>
         {
-            var reply = await node.Operator.SetAttributesAsync(request, node.Within(stop));
+            var guard = new StopGuard(run, node);
+            await guard.CheckAsync(new() { OwnNode = true, SetAttributes = { request.Set }, UnsetAttributes = { request.Unset } }, stop);
+            var reply = await node.Operator.SetAttributesAsync(request, MusterLookup.Within(node, stop));
+            await guard.ConfirmAsync(stop);
             var attributes = new SortedDictionary<string, string>(reply.Attributes, StringComparer.Ordinal);
             run.Answer(() => new AttributesJson(attributes), terminal =>
             {

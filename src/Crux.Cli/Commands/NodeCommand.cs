@@ -16,6 +16,7 @@ internal static class NodeCommand
         Hordes.AssignCommand.Create(terminal, options),
         Placement.ChangeCommands.CreateDrain(terminal, options),
         Placement.ChangeCommands.CreateUndrain(terminal, options),
+        Placement.HoldCommand.CreateForget(terminal, options),
         NodeSafeToStopCommand.Create(terminal, options),
         NodeIdentityCommand.Create(terminal, options),
         CreateList(terminal, options),

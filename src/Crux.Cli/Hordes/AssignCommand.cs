@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Crux.Cli.Placement;
 using Crux.Cli.Text;
 using Crux.Intent.Hordes;
 
@@ -15,7 +16,7 @@ internal static class AssignCommand
         var command = new TaughtCommand("assign", "Signs attributes of nodes. Only these decide which hordes a node is in.")
         {
             Arguments = { words },
-            Options = { unset, clear, options.Believe },
+            Options = { unset, clear, options.AllowStop, options.Believe },
             Examples = [("crux node assign n1 n2 pool=web", "also signs their names and racks"), ("crux node assign n2 --unset pool", "its instances of that horde move"), ("crux node assign", "list")],
         };
         return HordeClient.Attach(command, terminal, options, async client =>
@@ -48,8 +49,11 @@ internal static class AssignCommand
             Array.ForEach(removed ?? [], key => values.Remove(key));
             Array.ForEach(pairs, pair => values[pair[0]] = pair[1]);
         }
-        foreach (var record in records.ConvertAll(HordeClient.Check))
+        var guard = new StopGuard(client.Run, client.Node);
+        await guard.CheckAsync(new() { HordeRecords = { records.ConvertAll(HordeClient.Check) } }, client.Options.CancellationToken);
+        foreach (var record in records)
             await client.ChangeAsync(record);
+        await guard.ConfirmAsync(client.Options.CancellationToken);
         return records.ConvertAll(record => record.Node);
     }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Manifests;
+using Crux.Cli.Placement;
 using Crux.Cli.Text;
 using Crux.Placement;
 using Grpc.Core;
@@ -28,6 +29,7 @@ internal static class HordeCommand
             : new TaughtCommand("set", "Changes a horde's nodes, quota or rules.") { Examples = [("crux horde set shop --deny containers --warn no-limits", "for later lists"), ("crux horde set shop --cpu 0", "no limit")] };
         command.Add(name);
         var settings = new SettingsOptions(command, isNew);
+        command.Add(options.AllowStop);
         return HordeClient.Attach(command.Signing(options), terminal, options, async client =>
         {
             var horde = client.Run.Parsed.GetValue(name)!;
@@ -35,7 +37,10 @@ internal static class HordeCommand
                 throw new Failure(ExitCode.No, isNew ? $"The horde '{horde}' exists. Change it with 'crux horde set {horde}'." : $"There is no horde '{horde}'. See 'crux horde list'.");
             var record = stored is null ? new() { Horde = horde, Settings = new() } : await client.EditAsync(stored);
             await settings.ApplyAsync(client, record);
+            var guard = new StopGuard(client.Run, client.Node);
+            await guard.CheckAsync(new() { HordeRecords = { HordeClient.Check(record) } }, client.Options.CancellationToken);
             client.Answer(horde, $"{(isNew ? "Created" : "Changed")} the horde '{horde}'.", await client.ChangeAsync(record));
+            await guard.ConfirmAsync(client.Options.CancellationToken);
         });
     }
 

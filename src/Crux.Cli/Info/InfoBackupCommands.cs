@@ -2,6 +2,7 @@ using System.CommandLine;
 using Crux.Cli.Files;
 using Crux.Cli.Manifests;
 using Crux.Cli.Text;
+using Crux.Intent.Snapshots;
 using Crux.Node.Security;
 using Crux.Store;
 using Crux.Store.Recovery;
@@ -36,13 +37,14 @@ internal static class InfoBackupCommands
     {
         var file = UnsetVariable.Refuse(new Argument<string>("FILE") { Description = "A file from 'crux info backup'" });
         var force = new Option<bool>("--force") { Description = "Also if the store still works; what was written since the backup is lost" };
+        var hold = new Option<bool>("--hold") { Description = "Stop nothing and run no job until 'crux hold release'" };
         return new TaughtCommand("restore", "Replaces group info with a backup. Needs the root key, and no keeper.")
         {
             Arguments = { file },
-            Options = { force },
-            Examples = [("crux info backup rest.backup --salvage", "first, if any keeper is left"), ("crux info restore rest.backup", "a new store on the present nodes")],
+            Options = { force, hold },
+            Examples = [("crux info backup rest.backup --salvage", "first, if any keeper is left"), ("crux info restore rest.backup --hold", "a new store; then see 'crux hold'")],
         }.Signing(options).Connecting(
-            terminal, options, (run, node, stop) => RestoreAsync(run, node, run.Parsed.GetValue(file)!, run.Parsed.GetValue(options.OperatorKey)!, run.Parsed.GetValue(force), stop));
+            terminal, options, (run, node, stop) => RestoreAsync(run, node, run.Parsed.GetValue(file)!, run.Parsed.GetValue(options.OperatorKey)!, run.Parsed.GetValue(force), run.Parsed.GetValue(hold), stop));
     }
 
     private static CallOptions Transfer(CommandRun run, CancellationToken cancellationToken) => new(deadline: DateTime.UtcNow + TransferLimit + run.Timeout, cancellationToken: cancellationToken);
@@ -83,7 +85,7 @@ internal static class InfoBackupCommands
         return ExitCode.No;
     }
 
-    private static async Task<int> RestoreAsync(CommandRun run, NodeConnection node, string path, string keyPath, bool isForced, CancellationToken cancellationToken)
+    private static async Task<int> RestoreAsync(CommandRun run, NodeConnection node, string path, string keyPath, bool isForced, bool holds, CancellationToken cancellationToken)
     {
         using var root = await InfoCommand.ReadRootKeyAsync(node, keyPath, cancellationToken);
         var (flock, info, backup) = ((await node.GetAuthorityAsync(cancellationToken)).Reply, new Store.Wire.Info.InfoClient(node.Invoker), Load(path));
@@ -98,13 +100,25 @@ internal static class InfoBackupCommands
                 ExitCode.Refused,
                 $"Group info works, and is at revision {present.Revision}. The backup is from {Words.At(backup.TakenUnixMs)}, at revision {backup.Revision}. Add --force to replace the store with it.");
         }
+        var restored = backup.Clone();
+        if (holds)
+        {
+            await RestoreReview.DemandHoldSupportAsync(node, cancellationToken);
+            BackupContents.AddHold(restored, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        }
+        else
+        {
+            await RestoreReview.ConfirmAsync(run, node, backup, cancellationToken);
+        }
+
         // Before the store changes, so that no application finds its secrets locked.
         var locked = await TryUnlockAsync(node, root, backup, cancellationToken);
-        var revision = await UploadAsync(run, info, backup, RestoreOrders.Sign(root, flock.Lineage, backup, present, DateTimeOffset.UtcNow), cancellationToken);
+        var revision = await UploadAsync(run, info, restored, RestoreOrders.Sign(root, flock.Lineage, backup, present, DateTimeOffset.UtcNow), cancellationToken);
         run.Answer(
             () => JsonOf(path, backup, revision),
             screen => screen.Out.WriteLine($"Restored {CountOf(backup)} from {Words.At(backup.TakenUnixMs)}. Revisions continue from {revision}."));
         run.Warn(locked);
+        run.Warn(holds ? "Proctor is on hold. 'crux hold' shows what a release would do, and 'crux hold release' does it." : "");
         if (await InfoKeeperCommands.WaitAsync(run, node, status => !status.Changing, cancellationToken) is not { Keepers.Count: not 1 })
             run.Warn("The store is on fewer than 3 nodes so far, so keep the backup. See 'crux info status'.");
         return locked.Length == 0 ? ExitCode.Ok : ExitCode.No;

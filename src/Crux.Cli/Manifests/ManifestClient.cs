@@ -1,7 +1,9 @@
 using System.Security.Cryptography;
 using Crux.Cli.Files;
 using Crux.Cli.Info;
+using Crux.Cli.Placement;
 using Crux.Intent.Hordes;
+using Crux.Scheduling;
 using Crux.Store.Manifests;
 using Crux.Store.Wire;
 using Google.Protobuf;
@@ -71,10 +73,20 @@ internal sealed class ManifestClient(CommandRun run, NodeConnection node, string
                 throw new Failure(ExitCode.Refused, $"Nothing was changed: {problem}.");
             var next = Manifest.Sign(key, flockId, body);
             var changes = ManifestDiff.Between(current, next);
+            var guard = new StopGuard(run, node);
+            // A secret can't change where a service runs.
+            if (changes.Count > 0 && secret is null)
+            {
+                var query = new StopQuery { Manifest = ByteString.CopyFrom(next.Raw.Span) };
+                await (isDryRun ? guard.WarnAsync(query, cancellationToken) : guard.CheckAsync(query, cancellationToken));
+            }
             if (isDryRun || (changes.Count == 0 && (current is null || ProblemOf(current) is null)))
                 return Answer(new(app, current?.Version ?? 0, false, changes), current is null);
             if ((await Admin.CommitAsync(new ManifestChange { Document = ByteString.CopyFrom(next.Raw.Span), BaseRevision = revision, Secret = secret }, Call)).Succeeded)
+            {
+                await guard.ConfirmAsync(cancellationToken);
                 return Answer(new(app, next.Version, true, changes), current is null);
+            }
         }
         throw new Failure(ExitCode.Refused, $"Others kept changing the manifest of {app}, so this change was not made. Try again.");
     }

@@ -14,6 +14,7 @@ internal static class ManifestWriteCommands
         return new TaughtCommand("set", "Sets values, all in one new version.")
         {
             Arguments = { pairs },
+            Options = { options.AllowStop },
             Examples = [("crux manifest set shop4 copies=3 Db:Host=10.0.0.9", "for passwords, use 'crux secret set'")],
         }.Signing(options).ForApp(terminal, options, (run, _) => Task.FromResult(ReadPairs(run.Parsed.GetValue(pairs)!)), (client, settings) => client.ChangeAsync(body => body.Set(settings)));
     }
@@ -45,7 +46,7 @@ internal static class ManifestWriteCommands
         return new TaughtCommand("import", "Sets all values of a file in one new version, or none.")
         {
             Arguments = { file },
-            Options = { format, endpoint, replace, dryRun },
+            Options = { format, endpoint, replace, dryRun, options.AllowStop },
             Examples = [("crux manifest import shop4 prod.yaml --dry-run", "see the changes first"), ("crux manifest import shop4 s3://config/shop.env --replace", "exactly these values")],
         }.Signing(options).ForApp(
             terminal,
@@ -67,6 +68,7 @@ internal static class ManifestWriteCommands
         return new TaughtCommand("revert", "Makes a new version with the content of an earlier one, secrets included.")
         {
             Arguments = { version },
+            Options = { options.AllowStop },
             Examples = [("crux manifest revert shop4", "undo the last change"), ("crux manifest revert shop4 7", "back to version 7")],
         }.Signing(options).ForApp(terminal, options, async client =>
             await client.ChangeAsync(_ => { }, source: await client.GetAsync(client.Run.Parsed.GetValue(version) ?? (await client.GetAsync()).Version - 1)));

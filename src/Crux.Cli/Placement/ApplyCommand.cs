@@ -17,6 +17,7 @@ internal static class ApplyCommand
         var command = new TaughtCommand("apply", "Makes a list what should run, in place of the list of the same name.")
         {
             Arguments = { path },
+            Options = { options.AllowStop },
             Examples = [("crux apply shop.khan --wait", "see 'crux plan' first for what it will change")],
         };
         waiting.AddTo(command);
@@ -31,8 +32,15 @@ internal static class ApplyCommand
         using var key = OperatorOrders.Read(keyPath);
         var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
         var body = await file.ResolveAsync(client, keyPath, cancellationToken);
-        var document = SignedDocument.Sign(key, ListFormat.Kind, $"{flock.Bloc}/{flock.Flock}", body.ToByteArray());
-        var reply = await client.Calls.ApplyAsync(new ApplyRequest { Document = ByteString.CopyFrom(document) }, client.Options(cancellationToken));
+        var flockId = $"{flock.Bloc}/{flock.Flock}";
+        var document = SignedDocument.Sign(key, ListFormat.Kind, flockId, body.ToByteArray());
+        var request = new ApplyRequest
+        {
+            Document = ByteString.CopyFrom(document),
+            Table = ServiceTables.Sign(key, flockId, document),
+            AllowStop = client.Run.AllowsStop,
+        };
+        var reply = await client.Calls.ApplyAsync(request, client.Options(cancellationToken));
         var (watched, rollouts) = (new StateRequest { List = file.Name }, new RolloutWait(isRevertWanted: false));
         if (!waits)
             await Waiting.DemandTakenAsync(client, reply, watched, cancellationToken);

@@ -5,9 +5,10 @@ namespace Crux.Cli.Placement;
 /// <summary>One instance that Crux runs.</summary>
 internal sealed record InstanceJson(
     string Name, string Instance, string Node, string State, int? Pid, SortedDictionary<string, int> Ports, int Restarts,
-    int Index, string Id, string List, string Address, bool Outdated, string Reason, string LastExit, string LastOutput, string Stage)
+    int Index, string Id, string List, string Address, bool Outdated, string Reason, string LastExit, string LastOutput, string Stage,
+    string OutOfPlace)
 {
     public static List<InstanceJson> Of(IEnumerable<InstanceState> instances) => [.. PlacementText.InOrder(instances).Select(it => new InstanceJson(
         it.Name, it.Status.Instance, it.Node, it.State, it.Status.Pid == 0 ? null : it.Status.Pid, new(it.Status.Ports, StringComparer.Ordinal), it.Status.Restarts,
-        it.Status.Index, it.Status.Id, it.List, it.Address, it.Outdated, it.Status.Reason, it.Status.LastExit, it.Status.LastOutput, it.Stage))];
+        it.Status.Index, it.Status.Id, it.List, it.Address, it.Outdated, it.Status.Reason, it.Status.LastExit, it.Status.LastOutput, it.Stage, it.OutOfPlace))];
 }

@@ -7,6 +7,7 @@ namespace Crux.Cli.Placement;
 [JsonSerializable(typeof(ConnectJson))]
 [JsonSerializable(typeof(ExecJson))]
 [JsonSerializable(typeof(ExplanationJson))]
+[JsonSerializable(typeof(HoldJson))]
 [JsonSerializable(typeof(JobsJson))]
 [JsonSerializable(typeof(KhanCheckJson))]
 [JsonSerializable(typeof(KhanFormatJson))]

@@ -21,6 +21,20 @@ internal static class PlacementText
     public static string Shortfall(string name, int wanted, int unplaced, IEnumerable<RuleEffect> rules) =>
         $"No node can take {unplaced} of the {Count(wanted, "instance")} of {name}: {string.Join("; ", rules.Where(rule => rule.Removed > 0).Select(rule => $"{rule.Rule.TrimEnd('.')} ({Count(rule.Removed, "node")})").DefaultIfEmpty("no node is connected"))}.";
 
+    /// <summary>Why an instance that is out of place stays, and how to stop it.</summary>
+    public static string OutOfPlace(InstanceState instance) =>
+        $"{Label(instance)} on {instance.Node} is out of place ({instance.OutOfPlace}). It keeps running, because nothing replaces it. "
+        + $"To stop it, apply the list '{instance.List}' with --allow-stop.";
+
+    /// <summary>What keeps proctor from acting, for every command that shows its state.</summary>
+    public static void WarnOfProctor(CommandRun run, PlacementState state)
+    {
+        if (state.Hold is { } hold)
+            run.Warn($"Proctor is on hold. {hold.Reason} See 'crux hold'.");
+        if (state.StoreProblem.Length > 0)
+            run.Warn($"Proctor can't store its decisions, so changes wait. {state.StoreProblem}");
+    }
+
     public static void WriteInstances(Terminal terminal, IEnumerable<InstanceState> instances)
     {
         var table = new TextTable("NAME", "INSTANCE", "NODE", "STATE", "PID", "PORTS", "RESTARTS", "");
@@ -50,6 +64,7 @@ internal static class PlacementText
     private static string Note(InstanceState instance) => instance switch
     {
         { State: InstanceStates.Unknown } => "its node is away",
+        { State: InstanceStates.Serving, OutOfPlace.Length: > 0 } => "out of place",
         { State: InstanceStates.Serving, Stage: "trial" } => "on trial",
         { State: InstanceStates.Serving } => instance.Outdated ? "to be replaced or stopped" : "",
         { Status.Reason.Length: > 0 } => instance.Status.Reason,

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Crux.Cli.Hordes;
 using Crux.Cli.Text;
 using Crux.Scheduling;
+using Crux.Scheduling.Changes;
 
 namespace Crux.Cli.Placement;
 
@@ -39,10 +40,12 @@ internal static class PreviewCommands
             client.Run.Warn(warning);
         foreach (var service in reply.Services.Where(service => service.Unplaced > 0))
             client.Run.Warn(PlacementText.Shortfall(service.Name, service.Wanted, service.Unplaced, service.Rules));
-        return reply.Services.Any(service => service.Unplaced > 0) || VerdictJson.Of(reply.Admission) is { Admitted: false } ? ExitCode.No : ExitCode.Ok;
+        if (reply.Stops.Count > 0)
+            client.Run.Warn($"'crux apply' needs --allow-stop, because this stops {StopText.Describe(reply.Stops)}");
+        return reply.Stops.Count > 0 || reply.Services.Any(service => service.Unplaced > 0) || VerdictJson.Of(reply.Admission) is { Admitted: false } ? ExitCode.No : ExitCode.Ok;
     }
 
-    private static void Write(Terminal terminal, PreviewReply reply)
+    public static void Write(Terminal terminal, PreviewReply reply)
     {
         if (reply.LostNodes.Count > 0)
             terminal.Out.WriteLine(new Cell($"Without {string.Join(", ", reply.LostNodes)}: {PlacementText.Count(reply.Nodes, "node")} left.").Text + "\n");
@@ -59,12 +62,15 @@ internal static class PreviewCommands
                 terminal.Out.WriteLine($"  and {more} more");
             terminal.Out.WriteLine();
         }
+        var actions = Total("run") > 0 ? Actions.Append("run") : Actions;
         terminal.Out.WriteLine(reply.Services.Count == 0
             ? "Nothing would change."
-            : $"{string.Join(", ", Actions.Select(action => $"{reply.Services.Sum(service => service.Totals.GetValueOrDefault(action))} to {action}"))}.");
+            : $"{string.Join(", ", actions.Select(action => $"{Total(action)} to {action}"))}.");
         if (VerdictJson.Of(reply.Admission) is not { } verdict)
             return;
         verdict.Write(terminal, isChange: true);
         terminal.Out.WriteLine(verdict.Admitted ? "The horde admits this list." : "The horde denies this list.");
+
+        int Total(string action) => reply.Services.Sum(service => service.Totals.GetValueOrDefault(action));
     }
 }

@@ -39,6 +39,9 @@ internal static class PsCommand
     private static void Warn(CommandRun run, PlacementState state)
     {
         run.Warn(state.Unavailable.Length > 0 ? $"Only this node's instances are shown. {state.Unavailable}" : state.Holding);
+        PlacementText.WarnOfProctor(run, state);
+        foreach (var (name, count) in state.Instances.Where(it => it.OutOfPlace.Length > 0).CountBy(it => it.Name))
+            run.Warn($"{name} has {PlacementText.Count(count, "instance")} out of place. See 'crux why {name}'.");
         foreach (var service in state.Services)
         {
             run.Warn(RolloutText.Refusal(service) ?? "");

@@ -42,6 +42,8 @@ internal sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
     {
         var moving = Awaited(state).FindAll(service => IsUnderWay(service) && service.Rollout.Summary.From.Length > 0);
         var problem = state.Services.Select(RolloutText.Refusal).Concat(Awaited(state).Select(FindProblem)).FirstOrDefault(text => text is not null);
+        if (problem is null && moving.Count > 0 && WaitVerdict.FindStray(state) is { } stray)
+            return new WaitVerdict(false, "") { MayPass = true, Problem = stray };
         return problem is null && moving.Count == 0 ? null : new WaitVerdict(false, string.Join("; ", moving.Select(RolloutText.Brief))) { Problem = problem, HasOwnDeadline = true };
     }
 

@@ -25,7 +25,7 @@ internal static class RunCommand
         var command = new TaughtCommand("run", "Publishes a program and keeps it running, as a list named after its api.")
         {
             Arguments = { path, arguments },
-            Options = { instance, count, ports, exec, function, noWait },
+            Options = { instance, count, ports, exec, function, noWait, options.AllowStop },
             Examples =
             [
                 ("crux run ./hello.sh --as hello_1 -n 3", "'crux delete hello' stops it"),

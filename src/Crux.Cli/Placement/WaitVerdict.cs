@@ -42,20 +42,39 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
         // One crash is forgiven, since the restart may cure it.
         if (instances.Find(it => !it.Outdated && names.Contains(it.Name) && it is { State: InstanceStates.Failed } or { State: InstanceStates.Backoff, Status.Restarts: > 0 }) is { } crashed)
             return verdict with { Crashed = crashed, Problem = $"{PlacementText.Label(crashed)} on {crashed.Node} does not stay up: {crashed.Status.LastExit}. See 'crux logs {crashed.Name}'." };
+        if (FindStray(state) is { } stray && state.Services.All(service => service.Unplaced == 0))
+            return verdict with { MayPass = true, Problem = stray };
         if (state.Services.FirstOrDefault(service => service.Unplaced > 0) is { } homeless)
             return verdict with { MayPass = true, Problem = $"{PlacementText.Shortfall(homeless.Name, homeless.Wanted, homeless.Unplaced, homeless.Rules)} See 'crux why {homeless.Name}'." };
+        if (state.Services.FirstOrDefault(service => service.NeedsSignature) is { } blocked)
+            return verdict with { MayPass = true, Problem = Blocked(blocked) };
         return state.Services.FirstOrDefault(service => service is { Refusal.Length: > 0, WaitsFor.Length: > 0 }) is { } refused
             ? verdict with { MayPass = true, Problem = $"A node refuses {refused.Name}: {refused.Refusal} See 'crux why {refused.Name}'." }
             : verdict;
+    }
+
+    /// <summary>Why an instance that should be replaced never will be; null if there is no such instance, or it may yet be.</summary>
+    public static string? FindStray(PlacementState state)
+    {
+        var settled = state.Services.Where(service => service.Ready >= service.Wanted - service.Unplaced).Select(service => service.Name).ToHashSet();
+        var stray = state.Instances.FirstOrDefault(it => it is { Outdated: true, OutOfPlace.Length: > 0 } && settled.Contains(it.Name));
+        return stray is null || state.Hold is not null ? null : PlacementText.OutOfPlace(stray);
     }
 
     /// <summary>Done when every process of a deleted list has exited.</summary>
     public static WaitVerdict OfDeletion(PlacementState state)
     {
         var verdict = new WaitVerdict(state.Instances.Count == 0, $"{PlacementText.Count(state.Instances.Count, "instance")} left");
-        return state.Instances.FirstOrDefault(instance => instance.State == InstanceStates.Unknown) is { } away
-            ? verdict with { Problem = $"{away.Node} is away, so {PlacementText.Label(away)} may still run. It is stopped when that node returns." }
-            : verdict;
+        if (state.Instances.FirstOrDefault(instance => instance.State == InstanceStates.Unknown) is { } away)
+            return verdict with { Problem = $"{away.Node} is away, so {PlacementText.Label(away)} may still run. It is stopped when that node returns." };
+        if (!verdict.IsDone || state.Absent.Where(node => node.MayRunList).Select(node => node.Node).ToList() is not [var first, ..] absent)
+            return verdict;
+        return verdict with
+        {
+            IsDone = false,
+            Problem = $"All reachable nodes have stopped the list, but it may still run on {string.Join(", ", absent)}. "
+                + $"A node stops it when it returns. If one is gone for good, run 'crux node forget {first}'.",
+        };
     }
 
     /// <summary>Done when every process that the lists put on the node has exited.</summary>
@@ -65,6 +84,8 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
         if (state.Drains.FirstOrDefault(drain => NodeId.Read(drain.NodeId.Span) == node) is not { Connected: true })
             return new WaitVerdict(false, "the node is not connected") { MayPass = true, Problem = "The node is not connected to proctor, so it is unknown what it still runs. It gets no work when it returns." };
         var verdict = new WaitVerdict(left.Count == 0, $"{PlacementText.Count(left.Count, "instance")} left on the node");
+        if (state.Services.FirstOrDefault(service => service.NeedsSignature && left.Exists(it => it.Name == service.Name)) is { } blocked)
+            return verdict with { MayPass = true, Problem = Blocked(blocked) };
         return state.Services.FirstOrDefault(service => service.Unplaced > 0 && left.Exists(it => it.Name == service.Name && it.State == InstanceStates.Serving)) is { } stuck
             ? verdict with { MayPass = true, Problem = $"{stuck.Name} keeps running on the node. {PlacementText.Shortfall(stuck.Name, stuck.Wanted, stuck.Unplaced, stuck.Rules)}" }
             : verdict;
@@ -75,4 +96,10 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
         state.Instances.FirstOrDefault(instance => instance.State is not (InstanceStates.Serving or InstanceStates.Exited)) is { } slow
             ? $"{PlacementText.Label(slow)} on {slow.Node} is {slow.State}{(slow.Status.Reason.Length > 0 ? $": {slow.Status.Reason}" : "")}. See 'crux why {slow.Name}'."
             : state.Services.FirstOrDefault(service => service.WaitsFor.Length > 0) is { } waiting ? $"{waiting.Name} waits for {waiting.WaitsFor}." : "See 'crux ps'.";
+
+    /// <summary>Whether something is left that a hold keeps from starting or stopping.</summary>
+    public static bool IsHeld(PlacementState state) =>
+        state.Services.Count == 0 || state.Services.Any(service => service.WaitsFor.Length > 0) || state.Instances.Any(it => it.Outdated);
+
+    private static string Blocked(ServiceState service) => $"{service.Name} keeps its instances, and waits for {service.WaitsFor.TrimEnd('.')}.";
 }

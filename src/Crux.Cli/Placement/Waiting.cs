@@ -54,7 +54,7 @@ internal sealed class Waiting(string until, bool mayForce = false)
             var state = await LookAsync(client, watched, cancellationToken);
             if (state.Revision >= reply.Revision && state.Services.Select(RolloutText.Refusal).FirstOrDefault(text => text is not null) is { } refusal)
                 throw new Failure(ExitCode.No, refusal);
-            if (state.Revision >= reply.Revision || (state.Unavailable + state.Holding).Length > 0)
+            if (state.Revision >= reply.Revision || (state.Unavailable + state.Holding + state.StoreProblem).Length > 0)
                 return;
         }
     }
@@ -72,7 +72,10 @@ internal sealed class Waiting(string until, bool mayForce = false)
         foreach (var warning in reply.Warnings)
             run.Warn(warning);
         if (!waits)
+        {
+            PlacementText.WarnOfProctor(run, await LookAsync(client, new StateRequest { OnlySummary = true, Service = "-" }, cancellationToken));
             return ExitCode.Ok;
+        }
         try
         {
             var (state, verdict) = await WaitAsync(client, reply.Revision, watched, judge, cancellationToken);
@@ -107,7 +110,11 @@ internal sealed class Waiting(string until, bool mayForce = false)
         {
             var state = await LookAsync(client, watched, cancellationToken);
             var obstacle = state.Unavailable + state.Holding;
+            var hindrance = state.Hold is { } hold ? $"Proctor is on hold. {hold.Reason} See 'crux hold'." : state.StoreProblem;
             var verdict = obstacle.Length > 0 || state.Revision < revision ? new WaitVerdict(false, "waiting for proctor") : judge(state);
+            // Only an operator ends this hold, so to wait on would hide what has to be done.
+            if (!verdict.IsDone && state.Hold is { UntilUnixMs: 0 } && WaitVerdict.IsHeld(state))
+                verdict = verdict with { MayPass = true, Problem = hindrance };
             if (verdict.Problem is null)
                 sinceProblem.Reset();
             else
@@ -117,7 +124,7 @@ internal sealed class Waiting(string until, bool mayForce = false)
             if (seen.Add(verdict.Progress) || (verdict.HasOwnDeadline && client.Run.Parsed.GetValue(_limit) is null))
                 sinceProgress.Restart();
             if (sinceProgress.Elapsed > limit)
-                return (state, verdict with { Problem = $"No progress for {SpanText.Brief(limit)}: {verdict.Progress}. {verdict.Problem ?? (obstacle.Length > 0 ? obstacle : WaitVerdict.Stall(state))}" });
+                return (state, verdict with { Problem = $"No progress for {SpanText.Brief(limit)}: {verdict.Progress}. {verdict.Problem ?? ((obstacle + hindrance).Length > 0 ? obstacle + hindrance : WaitVerdict.Stall(state))}" });
             var showsLadders = ladders.IsPossible && verdict.HasOwnDeadline && verdict.Rollouts.Count > 0;
             ladders.Show(showsLadders ? verdict.Rollouts.SelectMany(RolloutText.Ladder) : []);
             if (!showsLadders)

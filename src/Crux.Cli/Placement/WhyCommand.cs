@@ -7,7 +7,7 @@ namespace Crux.Cli.Placement;
 /// <summary><c>crux why</c>: how a service's nodes were chosen, and what keeps it from serving.</summary>
 internal static class WhyCommand
 {
-    private const int MaxExitsShown = 3;
+    private const int MaxExitsShown = 3, MaxOutOfPlaceShown = 5;
 
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
@@ -26,6 +26,9 @@ internal static class WhyCommand
                     service.WaitsFor, service.Refusal, InstanceJson.Of(state.Instances), new(service.EnvoyValues)),
                 screen => Write(screen, state, service));
             run.Warn(state.Holding);
+            PlacementText.WarnOfProctor(run, state);
+            foreach (var instance in PlacementText.InOrder(state.Instances).Where(it => it.OutOfPlace.Length > 0).Take(MaxOutOfPlaceShown))
+                run.Warn(PlacementText.OutOfPlace(instance));
             run.Warn(RolloutText.Refusal(service) ?? "");
             return ExitCode.Ok;
         }));

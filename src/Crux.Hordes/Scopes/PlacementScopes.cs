@@ -1,5 +1,6 @@
 using Crux.Intent;
 using Crux.Intent.Hordes;
+using Crux.Intent.Lists;
 using Crux.Picket.Proxy;
 using Crux.Placement;
 using Crux.Placement.Commands;
@@ -21,6 +22,10 @@ public static class PlacementScopes
         HordeCall.Keep(state.Instances, it => call.Owns(it.Name));
         HordeCall.Keep(state.Volumes, it => call.Owns(it.Id));
         HordeCall.Keep(state.Drains, it => call.Mirror.Book.Map.Contains(call.Horde, NodeId.Read(it.NodeId.Span)));
+        HordeCall.Keep(state.Absent, it => call.Mirror.Book.Map.Contains(call.Horde, NodeId.Read(it.NodeId.Span)));
+        // The reason names nodes of the whole flock.
+        if (call.IsGuest)
+            state.Hold?.Reason = "An operator of the flock can see why with 'crux hold'.";
         foreach (var volume in state.Volumes)
             volume.Id = HordeNames.LocalOf(volume.Id);
         call.Localize(state);
@@ -38,6 +43,7 @@ public static class PlacementScopes
             HordeCall.Keep(reply.Services, it => call.Owns(it.Name));
             call.Localize(reply);
         });
+        table.Add<StopQuery, StopReply>(service, "CheckStops", HordeRights.Deploy, DemandOwnManifest, (reply, call) => call.Localize(reply));
         table.Add<EnvoyAnswer, EnvoyEvent>(Envoys.Descriptor, "Attend", HordeRights.None, reply: (reply, call) => call.Localize(reply));
         AddChanges(table);
 
@@ -53,19 +59,28 @@ public static class PlacementScopes
         });
     }
 
+    private static void DemandOwnManifest(StopQuery query, HordeCall call) => call.Demand(
+        query.Equals(new StopQuery { Manifest = query.Manifest }) && Document.Of(query.Manifest)?.Manifest is { } manifest && call.Owns(manifest.App));
+
     private static void AddChanges(ScopeTable table)
     {
         Add<ApplyRequest>("Apply", (request, call) =>
         {
             var list = call.ReadSigned(request.Document, ListBody.Parser, body => body.Horde);
             call.DemandFiles(list.Artifacts.SelectMany(HordeFiles.Of));
-            call.Audit = $"apply {list.Name}";
+            call.Audit = $"apply {list.Name}{(request.AllowStop ? " --allow-stop" : "")}";
         });
         Add<ApplyRequest>("Update", (request, call) =>
         {
             var artifact = call.ReadSigned(request.Document, UpdateBody.Parser, body => body.Horde).Artifact;
             call.DemandFiles(HordeFiles.Of(artifact));
             call.Audit = $"update to {artifact?.Instance}";
+        });
+        Add<AllowStopRequest>("AllowStop", (request, call) =>
+        {
+            call.Audit = $"allow stop {string.Join(", ", request.Services)}";
+            for (var i = 0; i < request.Services.Count; i++)
+                request.Services[i] = call.Qualify(request.Services[i]);
         });
         Add<ControlRequest>("ControlRollout", (request, call) => (call.Audit, request.Service) = ($"update {request.Action} {request.Service}", call.Qualify(request.Service)));
         Add<StateRequest>("Force", (request, call) => (call.Audit, request.Service, request.List) = ($"force {request.Service}{request.List}", call.Qualify(request.Service), call.Qualify(request.List)));

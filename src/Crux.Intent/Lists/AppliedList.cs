@@ -13,9 +13,16 @@ internal sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Lis
 
     public long Revision { get; init; }
 
+    /// <summary>Null if the services have no documents of their own.</summary>
+    public ServiceTable? Table { get; init; }
+
     /// <summary>The writes that have pastiche delete its images, except those of <paramref name="successors"/>, once nothing else needs them.</summary>
-    public IEnumerable<InfoWrite> ReleaseImages(IEnumerable<ListedService> successors, DateTimeOffset now) =>
-        Services.SelectMany(service => service.OwnFiles).Except(successors.SelectMany(service => service.OwnFiles)).Select(sum => ReleasedFiles.Release(sum, now));
+    public IEnumerable<InfoWrite> ReleaseImages(IEnumerable<ListedService> successors, DateTimeOffset now)
+    {
+        var own = Services.SelectMany(service => service.OwnFiles).ToList();
+        var unused = own.Count == 0 ? own : own.Except(successors.SelectMany(service => service.OwnFiles));
+        return unused.Select(sum => ReleasedFiles.Release(sum, now));
+    }
 
     public static AppliedList Read(Document document) =>
         document.Parse(ListBody.Parser) is { } body ? Of(body, document) : new("", new ListBody(), [], "it is not a signed list");

@@ -1,17 +1,24 @@
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Crux.Intent.Muster;
+using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
 using Crux.Store.Manifests;
 using Google.Protobuf;
 
 namespace Crux.Intent.Lists;
 
-/// <summary>The bytes of a signed document, parsed on first use as the kind that the caller expects. No signature is checked here.</summary>
+/// <summary>The bytes of a signed document, parsed on first use as the kind that the caller expects.</summary>
 internal sealed class Document(ReadOnlyMemory<byte> raw)
 {
     private const int HashBytes = 16;
 
+    private volatile string? _verifiedFor;
+
     public ReadOnlyMemory<byte> Raw => raw;
+
+    /// <summary>Nobody changes them.</summary>
+    public byte[] Bytes => MemoryMarshal.TryGetArray(raw, out var part) && part.Count == part.Array!.Length ? part.Array : raw.ToArray();
 
     public string Hash => field ??= Convert.ToHexStringLower(SHA256.HashData(raw.Span).AsSpan(0, HashBytes));
 
@@ -33,6 +40,19 @@ internal sealed class Document(ReadOnlyMemory<byte> raw)
     public static Document? Of(ByteString raw) => raw.IsEmpty ? null : new(raw.Memory);
 
     public static ByteString BytesOf(Document? document) => UnsafeByteOperations.UnsafeWrap(document?.Raw ?? default);
+
+    /// <summary>Why it is not to be obeyed, as a clause; null if it is. A valid signature is verified only once.</summary>
+    public string? FindProblem(string kind, string flockId, Func<Id128, OperatorRole> roleOf)
+    {
+        if (Signed is not { } signed)
+            return "it is not signed";
+        var purpose = $"{kind} {flockId}";
+        if (_verifiedFor == purpose && roleOf(signed.Signer) >= OperatorRole.Operate)
+            return null;
+        var problem = signed.FindProblem(kind, flockId, roleOf);
+        _verifiedFor = problem is null ? purpose : _verifiedFor;
+        return problem;
+    }
 
     /// <summary>The body as a message; null if it is none.</summary>
     public T? Parse<T>(MessageParser<T> parser) where T : class, IMessage<T> => SignedBodies.Parse(raw, parser);

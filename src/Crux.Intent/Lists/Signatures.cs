@@ -21,13 +21,13 @@ internal sealed class Signatures(string flockId, Func<Id128, OperatorRole> roleO
     public string HordeOf(MusterRecord record) => MusterRules.HordeOf(record, flockId);
 
     public string? CheckList(AppliedList list) => list.Problem ?? Hordes.FindProblem(list.Body.Horde)
-        ?? (list.Document?.Signed is { } signed ? signed.FindProblem(ListFormat.Kind, flockId, DeployersOf(list.Name)) : Unsigned);
+        ?? (list.Document is { } document ? document.FindProblem(ListFormat.Kind, flockId, DeployersOf(list.Name)) : Unsigned);
 
     /// <summary>For an update or a muster record.</summary>
     public string? CheckArtifact(Document document) => document switch
     {
         { Signed: { } signed, Published: { } record } => MusterRules.FindProblem(signed, record, flockId, Hordes.RolesIn(HordeOf(record), HordeRights.Publish)),
-        { Signed: { } signed, Update: { } update } => signed.FindProblem(ListFormat.UpdateKind, flockId, DeployersOf(update.Artifact.Instance)),
+        { Update: { } update } => document.FindProblem(ListFormat.UpdateKind, flockId, DeployersOf(update.Artifact.Instance)),
         _ => Unsigned,
     };
 

@@ -1,70 +1,107 @@
+using System.Collections.Immutable;
 using Crux.Intent.Lists;
+using Crux.Picket;
+using Crux.Store;
+using Crux.Store.Manifests;
 
 namespace Crux.Intent.Snapshots;
 
 /// <summary>The versions of every service at one revision of group info. Immutable.</summary>
-internal sealed class Catalog
+internal sealed record Catalog
 {
-    private readonly Dictionary<string, Document> _requested = [];
-    private readonly List<ServiceVersions> _stored = [];
+    /// <summary>Whether two lists run a service of the same name, which only a damaged store has.</summary>
+    private readonly bool _hasRepeatedNames;
 
     public Catalog(IntentSnapshot intent, Signatures signatures)
     {
-        (Intent, Signatures) = (intent, signatures.With(intent.Hordes));
-        var published = intent.Published.Values.ToLookup(document => document.Published is { } record ? (Signatures.HordeOf(record), record.Api) : default);
-        foreach (var listed in intent.Services)
-        {
-            var requested = listed.With(ChooseArtifact(listed, published[(listed.Horde, HordeNames.LocalOf(listed.Name))]), intent.Manifests.GetValueOrDefault(listed.Name));
-            foreach (var document in requested.Sources.All)
-                _requested[document.Hash] = document;
-            // A job has no rollout: each run uses what is requested.
-            var stored = listed.IsJob ? null : intent.Rollouts.GetValueOrDefault(listed.Name);
-            var effective = stored is null ? requested : Resolve(listed.Name, stored.Record?.Effective);
-            var versions = new ServiceVersions(requested, stored?.Record, Usable(effective), Usable(Resolve(listed.Name, stored?.Record?.Previous)));
-            // The instances of a horde whose records can't be trusted are left as they are.
-            Services[listed.Name] = Signatures.Hordes.FindProblem(listed.Horde) is null ? versions : versions with { Effective = null, Previous = null };
-            _stored.Add(versions);
-        }
-
-        static ListedService? Usable(ListedService? service) => service is { Problem: null } ? service : null;
+        Intent = intent;
+        Signatures = signatures.With(intent.Hordes);
+        var resolver = new VersionResolver(intent, Signatures);
+        Services = Maps.ByName<ServiceVersions>().AddRange(intent.Services.Select(it => KeyValuePair.Create(it.Name, resolver.VersionsOf(it))));
+        _hasRepeatedNames = intent.Lists.Values.Sum(list => list.Services.Count) > Services.Count;
     }
 
-    public IntentSnapshot Intent { get; }
+    public IntentSnapshot Intent { get; private init; }
 
     /// <summary>With the hordes of <see cref="Intent"/>.</summary>
     public Signatures Signatures { get; }
 
-    public SortedDictionary<string, ServiceVersions> Services { get; } = new(StringComparer.Ordinal);
+    public ImmutableSortedDictionary<string, ServiceVersions> Services { get; private init; }
 
     /// <summary>What should run.</summary>
     public IEnumerable<ListedService> Effective => Services.Values.Select(service => service.Effective).OfType<ListedService>();
 
     /// <summary>Like <see cref="Services"/>, but also with the versions in hordes that can't be trusted now. Their files and secrets must stay.</summary>
-    public IReadOnlyList<ServiceVersions> Stored => _stored;
+    public IEnumerable<ServiceVersions> Stored => Services.Values.Select(service => service.Untrusted ?? service);
 
-    public Document? Find(string hash) => _requested.GetValueOrDefault(hash) ?? Intent.Documents.GetValueOrDefault(hash);
-
-    /// <summary>Null if a document is missing or can't be read.</summary>
-    public ListedService? Resolve(string name, Release? release)
+    /// <summary>The catalog after a change of group info. It looks only at the services that the change concerns.</summary>
+    /// <param name="touched">Their names, which may include services that no list has; null if the change concerns all.</param>
+    public Catalog After(InfoBatch batch, out SortedSet<string>? touched)
     {
-        if (release is null || (release.Artifact.Length > 0 && Find(release.Artifact) is null))
-            return null;
-        var service = Find(release.List)?.List.Services.FirstOrDefault(it => it.Name == name)?.With(Find(release.Artifact), Find(release.Manifest));
-        return Resolve(name, release.Placement) is { Problem: null } placement ? service?.PlacedAs(placement) : service;
+        var intent = Intent.After(batch);
+        touched = null;
+        if (intent.Hordes != Intent.Hordes || (_hasRepeatedNames && intent.Lists != Intent.Lists))
+            return new Catalog(intent, Signatures);
+
+        var names = new SortedSet<string>(batch.Writes.SelectMany(write => ServicesOf(write.Key)), StringComparer.Ordinal);
+        var listed = new Dictionary<string, ListedService?>();
+        var lists = batch.Writes.Select(write => IntentKeys.Split(write.Key)).Where(key => key.Folder is IntentKeys.Lists or IntentKeys.Tables);
+        foreach (var list in lists.Select(key => key.Name).Distinct())
+        {
+            if (!TryCompare(Intent.Lists.GetValueOrDefault(list), intent.Lists.GetValueOrDefault(list), listed))
+                return new Catalog(intent, Signatures);
+        }
+        names.UnionWith(listed.Keys);
+
+        var resolver = new VersionResolver(intent, Signatures);
+        var services = Services.ToBuilder();
+        foreach (var name in names)
+        {
+            if (listed.GetValueOrDefault(name, Services.GetValueOrDefault(name)?.Listed) is { } service)
+                services[name] = resolver.VersionsOf(service);
+            else
+                services.Remove(name);
+        }
+        touched = names;
+        return this with { Intent = intent, Services = services.ToImmutable() };
     }
 
-    private Document? ChooseArtifact(ListedService listed, IEnumerable<Document> published)
-    {
-        var update = Intent.Updates.GetValueOrDefault(listed.Name) is { Update: { } body } found && body.List == listed.Sources.List?.Hash ? found : null;
-        if (!listed.Statement.Program.Update.Follows)
-            return update;
-        var known = InstanceName.Parse(HordeNames.LocalOf(update?.Update?.Newest ?? listed.Instance));
-        var newer = published.Where(record => NameOf(record).CompareTo(known) > 0).OrderByDescending(NameOf)
-            .FirstOrDefault(record => Signatures.CheckArtifact(record) is null && (listed.Horde.Length == 0 || !AdmissionChecks.Check(listed.With(record, manifest: null), Intent, Signatures).Any(it => it.Denied)));
-        // What was followed stays, even if its publisher is no operator any more.
-        var followed = Intent.Rollouts.GetValueOrDefault(listed.Name)?.Record?.Requested is { } last && last.List == listed.Sources.List?.Hash ? Find(last.Artifact) : null;
-        return followed?.Published is not null && NameOf(followed).CompareTo(newer is null ? known : NameOf(newer)) > 0 ? followed : newer ?? update;
+    /// <summary>A document that a service's request or any rollout has.</summary>
+    public Document? Find(ServiceVersions service, string hash) => new VersionResolver(Intent, Signatures).Find(service.Requested, hash);
 
-        static InstanceName NameOf(Document record) => InstanceName.Parse(record.Published!.Instance);
+    /// <summary>Another version of a service; null if a document is missing or can't be read.</summary>
+    public ListedService? Resolve(ServiceVersions service, Release? release) =>
+        new VersionResolver(Intent, Signatures).Resolve(service.Requested, release);
+
+    private static IEnumerable<string> ServicesOf(string key) => IntentKeys.Split(key) switch
+    {
+        (IntentKeys.Restarts or IntentKeys.Updates or IntentKeys.Rollouts or IntentKeys.Jobs or IntentKeys.JobRequests, var name) => [name],
+        (IntentKeys.Envoys or IntentKeys.Forced or ManifestKeys.Current, var name) => [name],
+        (IntentKeys.Volumes, var name) => VolumeId.TryParse(name, out var id) ? [id.Service] : [],
+        // The first part names a horde or the flock's own group.
+        _ when key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal) && key[IntentKeys.Muster.Length..].Split('/') is [var horde, var api, _] =>
+            [api, HordeNames.Qualify(horde, api)],
+        _ => [],
+    };
+
+    // Adds the services that differ, with null for a dropped one. False if more than these may be concerned.
+    private bool TryCompare(AppliedList? before, AppliedList? after, Dictionary<string, ListedService?> listed)
+    {
+        // The instances of a list that can't be read belong to no known service.
+        if (before?.Problem is not null || after?.Problem is not null)
+            return false;
+        var dropped = (before?.Services ?? []).Select(service => service.Name).ToHashSet();
+        foreach (var service in after?.Services ?? [])
+        {
+            var known = Services.GetValueOrDefault(service.Name)?.Listed;
+            if (!dropped.Remove(service.Name) && (known is not null || listed.ContainsKey(service.Name)))
+                return false;
+            // An update may be tied to the whole list, which has changed even if this service has not.
+            if (!ReferenceEquals(known, service) || Intent.Updates.ContainsKey(service.Name))
+                listed[service.Name] = service;
+        }
+        foreach (var name in dropped)
+            listed[name] = null;
+        return true;
     }
 }

@@ -3,164 +3,222 @@ using System.Globalization;
 using System.Text;
 using Crux.Intent.Hordes;
 using Crux.Intent.Lists;
-using Crux.Khan.Model;
+using Crux.Picket;
 using Crux.Store;
 using Crux.Store.Manifests;
+using Crux.Store.Recovery;
 using Google.Protobuf;
 
 namespace Crux.Intent.Snapshots;
 
-/// <summary>What the operator has asked for, at one revision of group info. Immutable.</summary>
+/// <summary>What operators have asked for, at one revision of group info. Immutable.</summary>
+/// <remarks>Nobody changes a record. One that can't be parsed is empty, and so has no known version.</remarks>
 internal sealed record IntentSnapshot
 {
     public long Revision { get; init; }
 
-    public ImmutableSortedDictionary<string, AppliedList> Lists { get; init; } = ImmutableSortedDictionary.Create<string, AppliedList>(StringComparer.Ordinal);
+    /// <summary>The stored form of everything below.</summary>
+    public ImmutableSortedDictionary<string, InfoEntry> Entries { get; private init; } = Maps.ByName<InfoEntry>();
+
+    public ImmutableSortedDictionary<string, AppliedList> Lists { get; init; } = Maps.ByName<AppliedList>();
 
     /// <summary>The names of the nodes to drain.</summary>
     public ImmutableSortedDictionary<NodeId, string> Drains { get; init; } = ImmutableSortedDictionary<NodeId, string>.Empty;
 
-    public ImmutableDictionary<string, long> Restarts { get; init; } = [];
+    public ImmutableSortedDictionary<NodeId, ExpectedNode> Nodes { get; init; } = Maps.ByNode<ExpectedNode>();
+
+    /// <summary>By service, the revision of its last restart.</summary>
+    public ImmutableSortedDictionary<string, long> Restarts { get; init; } = Empty<long>();
 
     /// <summary>By service.</summary>
-    public ImmutableDictionary<string, Document> Updates { get; init; } = [];
+    public ImmutableSortedDictionary<string, Document> Updates { get; init; } = Maps.ByName<Document>();
 
     /// <summary>By service.</summary>
-    public ImmutableDictionary<string, Document> Manifests { get; init; } = [];
+    public ImmutableSortedDictionary<string, Document> Manifests { get; init; } = Maps.ByName<Document>();
 
     /// <summary>Muster's records by their key.</summary>
-    public ImmutableDictionary<string, Document> Published { get; init; } = [];
+    public ImmutableSortedDictionary<string, Document> Published { get; init; } = Maps.ByName<Document>();
 
     /// <summary>By service.</summary>
-    public ImmutableDictionary<string, StoredRollout> Rollouts { get; init; } = [];
+    public ImmutableSortedDictionary<string, StoredRollout> Rollouts { get; init; } = Maps.ByName<StoredRollout>();
 
-    /// <summary>By job. Nobody changes a record; one that can't be parsed is empty, and so has no known version.</summary>
-    public ImmutableDictionary<string, JobRecord> Jobs { get; init; } = [];
+    public ImmutableSortedDictionary<string, JobRecord> Jobs { get; init; } = Maps.ByName<JobRecord>();
 
-    public ImmutableDictionary<string, long> JobRequests { get; init; } = [];
+    public ImmutableSortedDictionary<string, long> JobRequests { get; init; } = Empty<long>();
 
-    /// <summary>By volume id, with the same rules as <see cref="Jobs"/>.</summary>
-    public ImmutableDictionary<string, VolumeBinding> Volumes { get; init; } = [];
+    /// <summary>By volume id.</summary>
+    public ImmutableSortedDictionary<string, VolumeBinding> Volumes { get; init; } = Maps.ByName<VolumeBinding>();
 
-    /// <summary>By application, with the same rules as <see cref="Jobs"/>.</summary>
-    public ImmutableDictionary<string, EnvoyRecord> Envoys { get; init; } = [];
+    /// <summary>The ids of <see cref="Volumes"/> by service.</summary>
+    public ImmutableSortedDictionary<string, ImmutableSortedSet<string>> VolumeIds { get; init; } = Maps.ByName<ImmutableSortedSet<string>>();
+
+    /// <summary>By application.</summary>
+    public ImmutableSortedDictionary<string, EnvoyRecord> Envoys { get; init; } = Maps.ByName<EnvoyRecord>();
 
     /// <summary>The applications whose envoy is skipped, and whether only for moves.</summary>
-    public ImmutableDictionary<string, bool> Forced { get; init; } = [];
+    public ImmutableSortedDictionary<string, bool> Forced { get; init; } = Empty<bool>();
 
     /// <summary>What the rollouts refer to, by hash.</summary>
-    public ImmutableDictionary<string, Document> Documents { get; init; } = [];
+    public ImmutableSortedDictionary<string, Document> Documents { get; init; } = Maps.ByName<Document>();
 
-    /// <summary>The revision of <see cref="IntentKeys.RolloutsLock"/>.</summary>
-    public long RolloutsLock { get; init; }
-
-    /// <summary>The revision at which a rebalance was asked for; 0 if none is.</summary>
-    public long Rebalance { get; init; }
-
-    public ulong Epoch { get; init; }
+    /// <summary>By their whole key.</summary>
+    public ImmutableSortedDictionary<string, StopOrder> StopOrders { get; init; } = Maps.ByName<StopOrder>();
 
     public HordeBook Hordes { get; init; } = HordeBook.Empty;
 
-    /// <summary>The revision of <see cref="IntentKeys.ListsLock"/>.</summary>
-    public long ListsLock { get; init; }
+    public ProctorRecord? Proctor { get; init; }
 
-    /// <summary>As the lists alone describe them; <see cref="Catalog"/> has what runs. Applying refuses a second service of one name; should the store hold one all the same, the first counts.</summary>
+    public HoldRecord? NodeHold { get; init; }
+
+    public HoldRecord? StoreHold { get; init; }
+
+    public ulong Epoch { get; init; }
+
+    public long ListsLock => RevisionOf(IntentKeys.ListsLock);
+
+    /// <summary>The revision at which a rebalance was asked for; 0 if none is.</summary>
+    public long Rebalance => RevisionOf(IntentKeys.Rebalance);
+
+    /// <summary>0 for a flock's first store, and higher after each restore.</summary>
+    public long Generation => RestoreOrders.GenerationOf(Revision);
+
+    /// <summary>
+    /// As the lists alone describe them; <see cref="Catalog"/> has what runs.
+    /// Applying refuses a second service of one name; should the store hold one all the same, the first counts.
+    /// </summary>
     public IEnumerable<ListedService> Services => Lists.Values.SelectMany(list => list.Services).DistinctBy(service => service.Name);
 
-    public static IntentSnapshot Of(InfoListing listing) =>
-        listing.Entries.Aggregate(new IntentSnapshot(), (intent, entry) => intent.With(entry.Key, entry.Value.ToArray(), entry.Revision)) with { Revision = listing.Revision };
+    public static IntentSnapshot Of(InfoListing listing) => new IntentSnapshot().UpdatedTo(listing);
 
-    public IntentSnapshot After(InfoBatch batch) => batch.Writes.Aggregate(this, (intent, write) => intent.With(write.Key, write.Value, batch.Revision)) with { Revision = batch.Revision };
+    /// <summary>Whether a key is part of the intent.</summary>
+    public static bool Covers(string key) =>
+        key.StartsWith(IntentKeys.Prefix, StringComparison.Ordinal) || key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal)
+        || key.StartsWith(ManifestKeys.Current, StringComparison.Ordinal) || key == IntentKeys.Reserve;
+
+    /// <summary>0 if the key does not exist.</summary>
+    public long RevisionOf(string key) => Entries.GetValueOrDefault(key)?.Revision ?? 0;
+
+    /// <summary>Whether a key came from a backup, and has not been written since.</summary>
+    public bool IsRestored(string key) => RevisionOf(key) is > 0 and var revision && revision < RestoreOrders.FirstRevisionOf(Generation);
+
+    /// <summary>The snapshot of a listing. Only what differs from this one is parsed.</summary>
+    public IntentSnapshot UpdatedTo(InfoListing listing)
+    {
+        var present = listing.Entries.Select(entry => entry.Key).ToHashSet();
+        var changed = listing.Entries.Where(entry => !Holds(entry)).Select(entry => (entry.Key, (InfoEntry?)entry));
+        var removed = Entries.Keys.Where(key => !present.Contains(key)).Select(key => (key, default(InfoEntry)));
+        return After(changed.Concat(removed), listing.Revision);
+    }
+
+    public IntentSnapshot After(InfoBatch batch) => After(
+        batch.Writes.Select(write => (write.Key, write.Value is null ? null : new InfoEntry(write.Key, write.Value, batch.Revision))),
+        batch.Revision);
 
     public IntentSnapshot With(AppliedList list) => this with { Lists = Lists.SetItem(list.Name, list) };
 
     /// <summary>A list's services with their present manifests.</summary>
-    public IEnumerable<ListedService> Bound(AppliedList list) => list.Services.Select(service => service.With(artifact: null, Manifests.GetValueOrDefault(service.Name)));
+    public IEnumerable<ListedService> Bound(AppliedList list) =>
+        list.Services.Select(service => service.With(artifact: null, Manifests.GetValueOrDefault(service.Name)));
 
-    /// <summary>Why <paramref name="list"/> can't be applied with the manifests and the other lists; null if it can.</summary>
-    public string? FindConflict(AppliedList list)
-    {
-        if (Bound(list).Select(service => service.Problem).OfType<string>().FirstOrDefault() is { } problem)
-            return $"{problem}.";
-        var names = list.Services.Select(service => service.Name).ToHashSet();
-        if (Services.FirstOrDefault(service => service.List != list.Name && names.Contains(service.Name)) is { } taken)
-            return $"The list '{taken.List}' already runs '{taken.Name}'. Change it there, or remove it from there first; 'crux lists {taken.List}' shows that list.";
-        var all = With(list).Services.Where(service => service.Horde == list.Body.Horde).ToDictionary(service => service.Name);
-        var statements = all.Values.Select(service => service.Statement).ToList();
-        if (ServiceOrder.FindCycle(statements, service => all[service.Name].ReplacedAfter) is { } loop)
-            return $"These services list each other's addresses in files, so each restart would cause the next: {string.Join(" -> ", loop)}. Give one 'on change signal HUP' or 'on change ignore'.";
-        return ServiceOrder.FindCycle(statements) is { } cycle
-            ? $"With the other lists, these services would depend on each other: {string.Join(" -> ", cycle)}. Remove one 'nodes', 'near' or 'after'."
-            : null;
-    }
+    private static ImmutableSortedDictionary<string, T> Empty<T>() => ImmutableSortedDictionary.Create<string, T>(StringComparer.Ordinal);
 
-    /// <summary>One warning for each service that a statement names and no list runs.</summary>
-    public IEnumerable<string> FindDanglingNames(string horde = "")
-    {
-        var known = Services.Select(service => service.Name).ToHashSet();
-        return
-            from service in Services
-            where service.Horde == horde
-            from other in service.Statement.PlacedAfter().Union(service.Statement.After.Select(it => it.Service)).Union(service.Called).Append(service.Statement.Program.Envoy).OfType<string>()
-            where !known.Contains(other) && !known.Contains(HordeNames.Qualify(horde, other))
-            select $"'{service.Name}' of the list '{service.List}' depends on '{other}', which no list runs.";
-    }
+    private static ImmutableSortedDictionary<TKey, T> Set<TKey, T>(
+        ImmutableSortedDictionary<TKey, T> values, TKey key, InfoEntry? entry, Func<InfoEntry, T> read)
+        where TKey : notnull => entry is null ? values.Remove(key) : values.SetItem(key, read(entry));
 
-    /// <summary>One warning for each port of <c>uses</c> that another service has as a fixed port.</summary>
-    public IEnumerable<string> FindPortClashes(string horde = "")
-    {
-        var owners = Services.SelectMany(service => service.Statement.Program.FixedPorts.Select(port => (port, service.Name))).ToLookup(it => it.port, it => it.Name);
-        return
-            from service in Services
-            where service.Horde == horde
-            from use in service.Statement.Program.Uses
-            from owner in owners[use.Address.Port].Take(1)
-            select $"'{service.Name}' uses {use.Address}, and {(ServiceNames.IsIn(horde, owner) ? $"'{owner}'" : "a service outside the horde")} has that port too. On a common node one of them may fail; give 'uses' another port.";
-    }
+    private static Document ReadDocument(InfoEntry entry) => new(entry.Value);
 
-    private IntentSnapshot With(string key, byte[]? value, long revision)
-    {
-        var name = key[(key.LastIndexOf('/') + 1)..];
-        return key[..^name.Length] switch
-        {
-            IntentKeys.Lists => value is null ? this with { Lists = Lists.Remove(name) } : With(Named(new Document(value).List, name) with { Revision = revision }),
-            IntentKeys.Drains when NodeId.TryParse(name, out var node) => this with { Drains = value is null ? Drains.Remove(node) : Drains.SetItem(node, Encoding.UTF8.GetString(value)) },
-            IntentKeys.Restarts => this with { Restarts = value is null ? Restarts.Remove(name) : Restarts.SetItem(name, revision) },
-            IntentKeys.Jobs => this with { Jobs = Set(Jobs, name, value, JobRecord.Parser) },
-            IntentKeys.JobRequests => this with { JobRequests = value is null ? JobRequests.Remove(name) : JobRequests.SetItem(name, revision) },
-            IntentKeys.Volumes => this with { Volumes = Set(Volumes, name, value, VolumeBinding.Parser) },
-            IntentKeys.Envoys => this with { Envoys = Set(Envoys, name, value, EnvoyRecord.Parser) },
-            IntentKeys.Forced => this with { Forced = value is null ? Forced.Remove(name) : Forced.SetItem(name, value.Length > 0) },
-            IntentKeys.Updates => this with { Updates = Set(Updates, name, value) },
-            IntentKeys.Documents => this with { Documents = Set(Documents, name, value) },
-            IntentKeys.Rollouts => this with { Rollouts = value is null ? Rollouts.Remove(name) : Rollouts.SetItem(name, StoredRollout.Read(value, revision)) },
-            ManifestKeys.Current => this with { Manifests = Set(Manifests, name, value) },
-            _ when key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal) => this with { Published = Set(Published, key, value) },
-            _ when key.StartsWith(HordeKeys.Prefix, StringComparison.Ordinal) => this with { Hordes = Hordes.With(key, value, revision) },
-            _ when key == IntentKeys.ListsLock => this with { ListsLock = value is null ? 0 : revision },
-            _ when key == IntentKeys.RolloutsLock => this with { RolloutsLock = value is null ? 0 : revision },
-            _ when key == IntentKeys.Rebalance => this with { Rebalance = value is null ? 0 : revision },
-            _ when key == IntentKeys.Epoch => this with { Epoch = ulong.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch) ? epoch : 0 },
-            _ => this,
-        };
-    }
-
-    private static ImmutableDictionary<string, Document> Set(ImmutableDictionary<string, Document> documents, string key, byte[]? value) =>
-        value is null ? documents.Remove(key) : documents.SetItem(key, new Document(value));
-
-    private static ImmutableDictionary<string, T> Set<T>(ImmutableDictionary<string, T> records, string key, byte[]? value, MessageParser<T> parser)
+    private static T Parse<T>(InfoEntry entry)
         where T : IMessage<T>, new()
     {
         try
         {
-            return value is null ? records.Remove(key) : records.SetItem(key, parser.ParseFrom(value));
+            var message = new T();
+            message.MergeFrom(entry.Value.Span);
+            return message;
         }
         catch (InvalidProtocolBufferException)
         {
-            return records.SetItem(key, new());
+            return new T();
         }
     }
 
-    private static AppliedList Named(AppliedList list, string name) =>
-        list.Name == name ? list : list with { Name = name, Services = [], Problem = list.Problem ?? "it was signed under another name" };
+    private bool Holds(InfoEntry entry) =>
+        Entries.GetValueOrDefault(entry.Key) is { } own && own.Revision == entry.Revision && own.Value.Span.SequenceEqual(entry.Value.Span);
+
+    private IntentSnapshot After(IEnumerable<(string Key, InfoEntry? Entry)> changes, long revision)
+    {
+        var next = this with { Revision = revision };
+        var lists = new SortedSet<string>(StringComparer.Ordinal);
+        foreach (var (key, entry) in changes.Where(change => Covers(change.Key)))
+        {
+            var (folder, name) = IntentKeys.Split(key);
+            next = next.With(key, entry) with { Entries = Set(next.Entries, key, entry, it => it) };
+            if (folder is IntentKeys.Lists or IntentKeys.Tables)
+                lists.Add(name);
+        }
+        // After all changes, because a list is read together with its table.
+        return lists.Aggregate(next, (snapshot, name) => snapshot.WithStoredList(name));
+    }
+
+    private IntentSnapshot WithStoredList(string name)
+    {
+        if (Entries.GetValueOrDefault(IntentKeys.Lists + name) is not { } entry)
+            return this with { Lists = Lists.Remove(name) };
+        var document = new Document(entry.Value);
+        var table = Entries.GetValueOrDefault(IntentKeys.Tables + name) is { } stored ? Parse<ServiceTable>(stored) : null;
+        var list = (table is null ? null : ServiceTables.Split(document, table, Lists.GetValueOrDefault(name))) ?? document.List;
+        if (list.Name != name)
+            list = list with { Name = name, Services = [], Table = null, Problem = list.Problem ?? "it was signed under another name" };
+        return With(list with { Revision = entry.Revision });
+    }
+
+    private IntentSnapshot With(string key, InfoEntry? entry)
+    {
+        var (folder, name) = IntentKeys.Split(key);
+        return folder switch
+        {
+            IntentKeys.Drains when NodeId.TryParse(name, out var node) =>
+                this with { Drains = Set(Drains, node, entry, it => Encoding.UTF8.GetString(it.Value.Span)) },
+            IntentKeys.Nodes when NodeId.TryParse(name, out var node) => this with { Nodes = Set(Nodes, node, entry, Parse<ExpectedNode>) },
+            IntentKeys.Restarts => this with { Restarts = Set(Restarts, name, entry, it => it.Revision) },
+            IntentKeys.Jobs => this with { Jobs = Set(Jobs, name, entry, Parse<JobRecord>) },
+            IntentKeys.JobRequests => this with { JobRequests = Set(JobRequests, name, entry, it => it.Revision) },
+            IntentKeys.Volumes => WithVolume(name, entry),
+            IntentKeys.Envoys => this with { Envoys = Set(Envoys, name, entry, Parse<EnvoyRecord>) },
+            IntentKeys.Forced => this with { Forced = Set(Forced, name, entry, it => it.Value.Length > 0) },
+            IntentKeys.Updates => this with { Updates = Set(Updates, name, entry, ReadDocument) },
+            IntentKeys.Documents => this with { Documents = Set(Documents, name, entry, ReadDocument) },
+            IntentKeys.Rollouts => this with { Rollouts = Set(Rollouts, name, entry, StoredRollout.Read) },
+            IntentKeys.StopOrders => this with { StopOrders = Set(StopOrders, key, entry, Parse<StopOrder>) },
+            ManifestKeys.Current => this with { Manifests = Set(Manifests, name, entry, ReadDocument) },
+            _ when key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal) =>
+                this with { Published = Set(Published, key, entry, ReadDocument) },
+            _ when key.StartsWith(HordeKeys.Prefix, StringComparison.Ordinal) =>
+                this with { Hordes = Hordes.With(key, entry?.Value.ToArray(), entry?.Revision ?? 0) },
+            _ => WithSingle(key, entry),
+        };
+    }
+
+    private IntentSnapshot WithSingle(string key, InfoEntry? entry) => key switch
+    {
+        IntentKeys.Proctor => this with { Proctor = entry is null ? null : Parse<ProctorRecord>(entry) },
+        IntentKeys.NodeHold => this with { NodeHold = entry is null ? null : Parse<HoldRecord>(entry) },
+        IntentKeys.StoreHold => this with { StoreHold = entry is null ? null : Parse<HoldRecord>(entry) },
+        IntentKeys.Epoch => this with { Epoch = ParseEpoch(entry?.Value ?? default) },
+        _ => this,
+    };
+
+    private static ulong ParseEpoch(ReadOnlyMemory<byte> digits) =>
+        ulong.TryParse(digits.Span, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch) ? epoch : 0;
+
+    private IntentSnapshot WithVolume(string name, InfoEntry? entry)
+    {
+        var next = this with { Volumes = Set(Volumes, name, entry, Parse<VolumeBinding>) };
+        if (!VolumeId.TryParse(name, out var id))
+            return next;
+        var ids = VolumeIds.GetValueOrDefault(id.Service) ?? ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+        ids = entry is null ? ids.Remove(name) : ids.Add(name);
+        return next with { VolumeIds = ids.IsEmpty ? VolumeIds.Remove(id.Service) : VolumeIds.SetItem(id.Service, ids) };
+    }
 }

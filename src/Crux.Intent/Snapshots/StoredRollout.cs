@@ -1,3 +1,4 @@
+using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Intent.Snapshots;
@@ -8,17 +9,17 @@ internal sealed record StoredRollout(RolloutRecord? Record, long Revision)
 {
     public const uint Version = 1;
 
-    public static StoredRollout Read(byte[] value, long revision)
+    public static StoredRollout Read(InfoEntry entry)
     {
         try
         {
-            var record = RolloutRecord.Parser.ParseFrom(value);
+            var record = RolloutRecord.Parser.ParseFrom(entry.Value.Span);
             var isValid = record is { Version: Version, Requested: not null, Target: not null, Current: not null } && record.Hosts.All(host => host.Id.Length == NodeId.SizeBytes);
-            return new(isValid ? record : null, revision);
+            return new(isValid ? record : null, entry.Revision);
         }
         catch (InvalidProtocolBufferException)
         {
-            return new(null, revision);
+            return new(null, entry.Revision);
         }
     }
 }

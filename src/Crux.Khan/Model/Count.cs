@@ -6,6 +6,9 @@ public abstract record Count
     /// <summary>The sets whose size it reads.</summary>
     public virtual IEnumerable<NodeSet> Sets => [];
 
+    /// <summary>Whether its value depends on the nodes.</summary>
+    public bool CountsNodes => this is Percent or Size || (this is Arithmetic sum && (sum.Left.CountsNodes || sum.Right.CountsNodes));
+
     /// <summary>A whole number.</summary>
     public sealed record Number(int Value) : Count;
 

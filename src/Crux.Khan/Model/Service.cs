@@ -57,19 +57,27 @@ public sealed record Service
     /// <summary>The statement's block.</summary>
     public ProgramSettings Program { get; init; } = new();
 
+    /// <summary>Whether the number of its instances depends on the nodes, so that it can change with no change of the statement.</summary>
+    public bool CountsNodes => On is not null || (Min < Max && Count.CountsNodes);
+
     /// <summary>The services whose placement this one's depends on.</summary>
     public IReadOnlyList<string> PlacedAfter()
     {
-        var names = new SortedSet<string>(Preferences.Select(preference => preference.Near).OfType<string>(), StringComparer.Ordinal);
+        var near = Preferences.Select(preference => preference.Near).OfType<string>();
+        return [.. near.Union(Sets().OfType<NodeSet.NodesOf>().Select(set => set.Service)).Order(StringComparer.Ordinal)];
+    }
+
+    /// <summary>Every set that the statement uses, with all of its parts, each once.</summary>
+    public IEnumerable<NodeSet> Sets()
+    {
         var seen = new HashSet<NodeSet>(ReferenceEqualityComparer.Instance);
-        var open = new Stack<NodeSet>(Where.Concat(Count.Sets).Concat(Preferences.Select(preference => preference.Set).Append(On).OfType<NodeSet>()));
+        var own = Where.Concat(Count.Sets).Concat(Preferences.Select(preference => preference.Set).Append(On).OfType<NodeSet>());
+        var open = new Stack<NodeSet>(own);
         while (open.TryPop(out var set))
         {
-            if (set is NodeSet.NodesOf other)
-                names.Add(other.Service);
+            yield return set;
             foreach (var part in set.Parts.Where(seen.Add))
                 open.Push(part);
         }
-        return [.. names];
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections;
 using Crux.Khan.Model;
 
 namespace Crux.Khan.Planning;
@@ -18,7 +19,29 @@ internal sealed class NodeTable
         (_cpuMillis, _memoryBytes, Load) = (new long[Count], new long[Count], new int[Count]);
         var racks = _nodes.Select(node => node.Rack).Distinct().Index().ToDictionary(it => it.Item, it => it.Index);
         (RackOf, RackCount) = ([.. _nodes.Select(node => racks[node.Rack])], racks.Count);
+        Active = new([.. _nodes.Select(node => !node.IsDraining)]);
     }
+
+    private NodeTable(NodeTable other)
+    {
+        _nodes = other._nodes;
+        _indexes = other._indexes;
+        _cpuMillis = [.. other._cpuMillis];
+        _memoryBytes = [.. other._memoryBytes];
+        _ports = new(other._ports);
+        Load = [.. other.Load];
+        RackOf = other.RackOf;
+        RackCount = other.RackCount;
+        Active = other.Active;
+    }
+
+    public IReadOnlyList<PlanNode> All => _nodes;
+
+    /// <summary>The nodes that are not draining. Callers must not change it.</summary>
+    public BitArray Active { get; }
+
+    /// <summary>The members of each horde's set, which all of its services share.</summary>
+    public Dictionary<NodeSet, BitArray> ChosenSets { get; } = new(ReferenceEqualityComparer.Instance);
 
     public int Count => _nodes.Length;
 
@@ -32,15 +55,17 @@ internal sealed class NodeTable
 
     public PlanNode this[int node] => _nodes[node];
 
+    public NodeTable Copy() => new(this);
+
     public bool Has(NodeId id) => _indexes.ContainsKey(id);
 
     public int IndexOf(NodeId id) => _indexes[id];
 
-    /// <summary>Reserves what one instance needs, or with a <paramref name="sign"/> of -1 releases it.</summary>
+    /// <summary>Reserves what <paramref name="sign"/> instances need. A negative number releases it.</summary>
     public void Reserve(int node, ProgramSettings program, int sign)
     {
         Load[node] += sign;
-        _cpuMillis[node] += sign * program.CpuMillis;
+        _cpuMillis[node] += (long)sign * program.CpuMillis;
         _memoryBytes[node] += sign * program.MemoryBytes;
         foreach (var port in program.FixedPorts)
             _ports[(node, port)] = _ports.GetValueOrDefault((node, port)) + sign;
@@ -49,6 +74,8 @@ internal sealed class NodeTable
     /// <summary>What a node lacks for one more instance; null if it fits.</summary>
     public string? FindShortage(int node, ProgramSettings program)
     {
+        if (Load[node] >= _nodes[node].MaxInstances)
+            return $"the node has its limit of {_nodes[node].MaxInstances} instances";
         if (program.CpuMillis > 0 && _cpuMillis[node] + program.CpuMillis > _nodes[node].CpuMillis)
             return "not enough free cpu";
         if (program.MemoryBytes > 0 && _memoryBytes[node] + program.MemoryBytes > _nodes[node].MemoryBytes)

@@ -14,6 +14,16 @@ internal sealed class Occupancy(Service service, NodeTable nodes, SetEvaluator s
 
     public void Remove(int node) => Change(node, -1);
 
+    /// <summary>Gives the nodes back what this service has taken.</summary>
+    public void Release()
+    {
+        for (var node = 0; node < _onNode.Length; node++)
+        {
+            if (_onNode[node] != 0)
+                nodes.Reserve(node, service.Program, -_onNode[node]);
+        }
+    }
+
     /// <summary>The rule that keeps one more instance off a node; null if there is none.</summary>
     public string? FindObstacle(int node)
     {

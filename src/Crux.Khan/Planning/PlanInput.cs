@@ -11,9 +11,6 @@ public sealed record PlanInput(IReadOnlyList<Service> Services, IReadOnlyList<Pl
     /// <summary>What the present instances of an earlier statement reserve. The others reserve what their statement says.</summary>
     public IReadOnlyDictionary<Slot, ProgramSettings> Outdated { get; init; } = new Dictionary<Slot, ProgramSettings>();
 
-    /// <summary>Instances that keep running although their service is not planned, with what they reserve.</summary>
-    public IReadOnlyList<(NodeId Node, ProgramSettings Reserved)> Unplanned { get; init; } = [];
-
     /// <summary>Nodes that recently refused a service, and get no new instance of it for now.</summary>
     public IReadOnlyList<(string Service, NodeId Node, string Reason)> Refusals { get; init; } = [];
 

@@ -10,6 +10,9 @@ public sealed record PlanNode(NodeId Id, string Name, string Rack, int CpuMillis
     /// <summary>A draining node is in no set, so nothing is planned on it.</summary>
     public bool IsDraining { get; init; }
 
+    /// <summary>The most instances that it takes.</summary>
+    public int MaxInstances { get; init; } = int.MaxValue;
+
     /// <summary>The value of an attribute, the built-in ones included; null if the node lacks it.</summary>
     public string? ValueOf(string key) => key switch
     {

@@ -9,6 +9,15 @@ namespace Crux.Khan.Planning;
 /// <param name="Rebalanced">How many of the slots were moved by rebalancing.</param>
 public sealed record ServicePlan(Service Service, int Wanted, IReadOnlyList<Slot> Slots, IReadOnlyList<(string Rule, int Removed)> Rules, int Rebalanced)
 {
+    /// <summary>The present instances that have no place in it, by index. Those beyond a fixed count are not among them.</summary>
+    public IReadOnlyList<Misplacement> Misplaced { get; init; } = [];
+
+    /// <summary>How many nodes its rules allow, whatever room they have.</summary>
+    public int AllowedNodes { get; init; }
+
+    /// <summary>The size of each set that its count reads.</summary>
+    public IReadOnlyList<int> CountedSets { get; init; } = [];
+
     /// <summary>How many instances no node can take.</summary>
     public int Unplaced => Wanted - Slots.Count;
 }

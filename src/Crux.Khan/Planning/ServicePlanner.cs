@@ -1,86 +1,112 @@
-using System.Collections;
 using Crux.Khan.Model;
 
 namespace Crux.Khan.Planning;
 
 /// <summary>Plans one service: filters the nodes, keeps the instances that may stay, and places the rest.</summary>
-internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvaluator sets, IEnumerable<(int Node, string Reason)> refusals, IEnumerable<(Slot Slot, string Rule)> bound)
+internal sealed class ServicePlanner
 {
     private const int MaxVolumesNamed = 10;
 
-    private readonly BitArray _allowed = new(nodes.Count, defaultValue: true);
-    private readonly List<(string Rule, int Removed)> _rules = [];
-    private readonly Occupancy _occupancy = new(service, nodes, sets);
-    private readonly Dictionary<int, string> _refusals = refusals.ToDictionary();
-    private readonly Dictionary<int, (Slot Slot, string Rule)> _bound = bound.DistinctBy(it => it.Slot.Index).OrderBy(it => it.Slot.Index).ToDictionary(it => it.Slot.Index);
+    private readonly ServiceInput _input;
+    private readonly Service _service;
+    private readonly NodeTable _nodes;
+    private readonly SetEvaluator _sets;
+    private readonly AllowedNodes _allowed;
+    private readonly Occupancy _occupancy;
+    private readonly Dictionary<int, string> _refusals;
+    private readonly Dictionary<int, (Slot Slot, string Rule)> _bound;
+    private readonly int _wanted;
 
     /// <summary>The node of each index.</summary>
     private readonly SortedDictionary<int, int> _placed = [];
 
-    /// <summary>The nodes that may get a new instance.</summary>
-    private IEnumerable<int> Candidates => Enumerable.Range(0, nodes.Count).Where(node => _allowed[node] && !_refusals.ContainsKey(node));
+    /// <param name="nodesOf">The nodes of another service.</param>
+    public ServicePlanner(ServiceInput input, NodeTable nodes, Func<string, IEnumerable<int>> nodesOf)
+    {
+        _sets = new SetEvaluator(nodes, nodesOf);
+        _input = input;
+        _service = input.Service;
+        _nodes = nodes;
+        _allowed = new AllowedNodes(_service, nodes.Count, _sets);
+        _occupancy = new Occupancy(_service, nodes, _sets);
+        _refusals = input.Refusals.Where(it => nodes.Has(it.Node)).ToDictionary(it => nodes.IndexOf(it.Node), it => it.Reason);
+        _bound = (_service.Program.Volumes.Count > 0 ? input.Bound : [])
+            .DistinctBy(it => it.Slot.Index).OrderBy(it => it.Slot.Index).ToDictionary(it => it.Slot.Index);
+        _wanted = _service.On is not null
+            ? _allowed.Counted
+            : (int)Math.Clamp(_sets.Evaluate(_service.Count, _allowed.Counted, _service.Within), _service.Min, _service.Max);
+    }
 
     /// <summary>With this many instances, its horde's quota allows no further one.</summary>
     public int Room { get; init; } = int.MaxValue;
 
-    public ServicePlan Plan(IEnumerable<Slot> present, int maxMoves)
-    {
-        if (!sets.Active.HasAllSet())
-            Restrict("draining", sets.Active);
-        if (service.Within is not null)
-            Restrict(service.Within.Text, sets.Evaluate(service.Within));
-        if (service.On is not null)
-            Restrict($"on {service.On.Text}", sets.Evaluate(service.On));
-        foreach (var set in service.Where)
-            Restrict($"where {set.Text}", sets.Evaluate(set));
-        foreach (var set in service.Needs.Where(set => new BitArray(sets.Evaluate(set)).Not().And(_allowed).HasAnySet()))
-            Restrict(set.Text, sets.Evaluate(set));
-        present = _bound.Values.Select(it => it.Slot).Where(slot => nodes.Has(slot.Node)).Concat(present.Where(slot => !_bound.ContainsKey(slot.Index)));
-        var allowed = SetEvaluator.SizeOf(_allowed);
-        var wanted = service.On is not null ? allowed : (int)Math.Clamp(sets.Evaluate(service.Count, allowed, service.Within), service.Min, service.Max);
-        foreach (var key in service.Apart.Where(key => key != "node"))
-            Restrict($"apart {key} (the node has no {key})", sets.Evaluate(new NodeSet.Label(key)));
+    /// <summary>The nodes that may get a new instance.</summary>
+    private IEnumerable<int> Candidates =>
+        Enumerable.Range(0, _nodes.Count).Where(node => _allowed.Contains(node) && !_refusals.ContainsKey(node));
 
+    /// <summary>
+    /// Whether any indexes will do. When a lost node shrinks a percentage, the instances that are left then simply stay.
+    /// Volumes and the results of jobs belong to their index, so those count from 0 without a gap.
+    /// </summary>
+    private bool AllowsGaps => _service.On is not null || (_service.CountsNodes && _service.Program is { IsJob: false, Volumes.Count: 0 });
+
+    /// <summary>The indexes of present instances that have no node yet. Their replacements take them over.</summary>
+    private IEnumerable<int> Displaced => _input.Present.Select(slot => slot.Index).Where(index => !_placed.ContainsKey(index)).Order();
+
+    public ServicePlan Plan()
+    {
+        var present = _bound.Values.Select(it => it.Slot).Where(slot => _nodes.Has(slot.Node))
+            .Concat(_input.Present.Where(slot => !_bound.ContainsKey(slot.Index)));
         var moves = 0;
-        if (service.On is null)
+        if (_service.On is null)
         {
-            Keep(present.Where(slot => slot.Index < wanted));
-            PlaceMissing(wanted);
+            Keep(AllowsGaps ? present.OrderBy(slot => slot.Index) : present.Where(slot => slot.Index < _wanted));
+            PlaceMissing();
             // To move an exclusive instance interrupts its service.
-            moves = maxMoves > 0 && service.Program is { IsExclusive: false, IsJob: false, Volumes.Count: 0 } ? Rebalance(maxMoves) : 0;
+            if (_input.MaxRebalanceMoves > 0 && _service.Program is { IsExclusive: false, IsJob: false, Volumes.Count: 0 })
+                moves = Rebalance(_input.MaxRebalanceMoves);
         }
         else
         {
             Keep(present.DistinctBy(slot => slot.Node));
             FillEveryNode();
         }
-        if (_placed.Count < wanted)
-            ExplainShortfall(wanted);
-        return new ServicePlan(service, wanted, [.. _placed.Select(it => new Slot(service.Name, it.Key, nodes[it.Value].Id))], _rules, moves);
-    }
+        if (_placed.Count < _wanted)
+            ExplainShortfall();
 
-    private void Restrict(string rule, BitArray members)
-    {
-        var before = SetEvaluator.SizeOf(_allowed);
-        _rules.Add((rule, before - SetEvaluator.SizeOf(_allowed.And(members))));
+        var slots = _placed.Select(it => new Slot(_service.Name, it.Key, _nodes[it.Value].Id)).ToList();
+        var plan = new ServicePlan(_service, _wanted, slots, _allowed.Rules, moves)
+        {
+            Misplaced = FindMisplaced(),
+            AllowedNodes = _allowed.Counted,
+            CountedSets = [.. _service.Count.Sets.Select(set => SetEvaluator.SizeOf(_sets.Evaluate(set)))],
+        };
+        _occupancy.Release();
+        return plan;
     }
 
     private void Keep(IEnumerable<Slot> present)
     {
-        foreach (var slot in present)
+        foreach (var slot in present.TakeWhile(_ => _placed.Count < _wanted))
         {
-            var node = nodes.IndexOf(slot.Node);
-            if (_allowed[node] && _occupancy.FindObstacle(node) is null && _placed.TryAdd(slot.Index, node))
+            var node = _nodes.IndexOf(slot.Node);
+            if (_allowed.Contains(node) && _occupancy.FindObstacle(node) is null && _placed.TryAdd(slot.Index, node))
                 _occupancy.Add(node);
         }
     }
 
-    private void PlaceMissing(int wanted)
+    private void PlaceMissing()
     {
-        if (_placed.Count == wanted)
+        if (_placed.Count == _wanted)
             return;
-        var picker = new NodePicker(Candidates, nodes, _occupancy);
-        foreach (var index in Enumerable.Range(0, wanted).Where(index => !_placed.ContainsKey(index) && !_bound.ContainsKey(index)))
+        // An instance beyond a count that the nodes have shrunk keeps running, so 'apart' and its ports still count.
+        if (_service.CountsNodes && !AllowsGaps)
+        {
+            foreach (var slot in _input.Present.Where(slot => slot.Index >= _wanted).DistinctBy(slot => slot.Index))
+                _occupancy.Add(_nodes.IndexOf(slot.Node));
+        }
+        var picker = new NodePicker(Candidates, _nodes, _occupancy);
+        foreach (var index in FreeIndexes().TakeWhile(_ => _placed.Count < _wanted))
         {
             if (_placed.Count >= Room || picker.Place() is not { } node)
                 return;
@@ -90,13 +116,50 @@ internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvalua
 
     private void FillEveryNode()
     {
-        var index = 0;
-        foreach (var node in Candidates.Except([.. _placed.Values]).Where(node => _placed.Count < Room && _occupancy.FindObstacle(node) is null))
+        using var indexes = FreeIndexes().GetEnumerator();
+        foreach (var node in Candidates.Except([.. _placed.Values]))
         {
-            while (_bound.ContainsKey(index) || !_placed.TryAdd(index, node))
-                index++;
+            if (_placed.Count >= Room || _occupancy.FindObstacle(node) is not null || !indexes.MoveNext())
+                continue;
+            _placed[indexes.Current] = node;
             _occupancy.Add(node);
         }
+    }
+
+    private IEnumerable<int> FreeIndexes()
+    {
+        var indexes = AllowsGaps ? Displaced.ToList().Concat(Enumerable.Range(0, int.MaxValue)) : Enumerable.Range(0, _wanted);
+        return indexes.Where(index => !_placed.ContainsKey(index) && !_bound.ContainsKey(index));
+    }
+
+    private List<Misplacement> FindMisplaced()
+    {
+        var served = _service.On is null ? [] : _placed.Values.ToHashSet();
+        var misplaced = _input.Present.DistinctBy(slot => slot.Index)
+            .Where(slot => !_placed.ContainsKey(slot.Index) && !served.Contains(_nodes.IndexOf(slot.Node)))
+            .Where(slot => _service.CountsNodes || slot.Index < _wanted)
+            .OrderBy(slot => slot.Index)
+            .ToList();
+        if (misplaced.Count == 0)
+            return [];
+        // With the other services everywhere, only rules about the node itself remove it.
+        var everywhere = new SetEvaluator(_nodes, _ => Enumerable.Range(0, _nodes.Count));
+        var withOthers = _service.On is null ? null : new AllowedNodes(_service, _nodes.Count, everywhere);
+        return misplaced.ConvertAll(slot => Explain(slot, withOthers));
+    }
+
+    private Misplacement Explain(Slot slot, AllowedNodes? withOthers)
+    {
+        var node = _nodes.IndexOf(slot.Node);
+        var rule = _allowed.FindRule(node);
+        if (withOthers is not null && rule is not null)
+            return new(slot, withOthers.Contains(node) ? MisplacementKind.LeftBehind : MisplacementKind.NodeRemoved, rule);
+        var isSurplus = _service.On is null && (AllowsGaps ? _placed.Count == _wanted : slot.Index >= _wanted);
+        if (!isSurplus)
+            return new(slot, MisplacementKind.NoOtherNode, rule ?? _occupancy.FindObstacle(node) ?? "no node can take it");
+        return rule is null
+            ? new(slot, MisplacementKind.BeyondCount, $"the count is {_wanted} with today's nodes")
+            : new(slot, MisplacementKind.NodeRemoved, rule);
     }
 
     // An instance moves only to a strictly better node, so repeated plans come to rest.
@@ -120,15 +183,15 @@ internal sealed class ServicePlanner(Service service, NodeTable nodes, SetEvalua
         return moves;
     }
 
-    private void ExplainShortfall(int wanted)
+    private void ExplainShortfall()
     {
-        var served = service.On is null ? [] : _placed.Values.ToHashSet();
-        var obstacles = Enumerable.Range(0, nodes.Count).Where(node => _allowed[node] && !served.Contains(node))
+        var served = _service.On is null ? [] : _placed.Values.ToHashSet();
+        var obstacles = Enumerable.Range(0, _nodes.Count).Where(node => _allowed.Contains(node) && !served.Contains(node))
             .Select(node => _placed.Count >= Room ? "the horde's quota is used up" : _refusals.TryGetValue(node, out var reason) ? $"refused by the node: {reason}" : _occupancy.FindObstacle(node));
-        _rules.AddRange(obstacles.OfType<string>().CountBy(rule => rule).Select(it => (it.Key, it.Value)));
-        var held = _bound.Where(it => service.On is null && it.Key < wanted && !_placed.ContainsKey(it.Key))
-            .Select(it => it.Value.Rule + (nodes.Has(it.Value.Slot.Node) ? "" : ", which is away")).Take(MaxVolumesNamed).ToList();
+        _allowed.Rules.AddRange(obstacles.OfType<string>().CountBy(rule => rule).Select(it => (it.Key, it.Value)));
+        var held = _bound.Where(it => _service.On is null && it.Key < _wanted && !_placed.ContainsKey(it.Key))
+            .Select(it => it.Value.Rule + (_nodes.Has(it.Value.Slot.Node) ? "" : ", which is away")).Take(MaxVolumesNamed).ToList();
         if (held.Count > 0)
-            _rules.Add((string.Join("; ", held), Math.Max(1, nodes.Count - _rules.Sum(rule => rule.Removed))));
+            _allowed.Rules.Add((string.Join("; ", held), Math.Max(1, _nodes.Count - _allowed.Rules.Sum(rule => rule.Removed))));
     }
 }

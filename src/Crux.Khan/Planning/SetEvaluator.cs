@@ -5,25 +5,22 @@ using Crux.Khan.Model;
 
 namespace Crux.Khan.Planning;
 
-/// <summary>Computes node sets and counts for one plan.</summary>
-internal sealed class SetEvaluator(NodeTable nodes)
+/// <summary>Computes node sets and counts for the plan of one service. Callers must not change what it returns.</summary>
+/// <param name="nodesOf">The nodes of another service.</param>
+internal sealed class SetEvaluator(NodeTable nodes, Func<string, IEnumerable<int>> nodesOf)
 {
     private readonly Dictionary<NodeSet, BitArray> _known = new(ReferenceEqualityComparer.Instance);
-    private readonly Dictionary<string, IReadOnlyList<Slot>> _planned = [];
 
-    /// <summary>The nodes that are not draining. Callers must not change what this class returns.</summary>
-    public BitArray Active { get; } = new([.. Enumerable.Range(0, nodes.Count).Select(node => !nodes[node].IsDraining)]);
+    public BitArray Active => nodes.Active;
 
-    /// <summary>Makes a finished plan available to <c>nodes(…)</c> and <c>near</c>.</summary>
-    public void Remember(ServicePlan plan) => _planned[plan.Service.Name] = plan.Slots;
-
-    public IEnumerable<int> NodesOf(string service) => _planned.GetValueOrDefault(service, []).Select(slot => nodes.IndexOf(slot.Node));
+    public IEnumerable<int> NodesOf(string service) => nodesOf(service);
 
     public BitArray Evaluate(NodeSet set)
     {
-        if (_known.TryGetValue(set, out var members))
+        var known = set is NodeSet.Chosen ? nodes.ChosenSets : _known;
+        if (known.TryGetValue(set, out var members))
             return members;
-        return _known[set] = set switch
+        return known[set] = set switch
         {
             NodeSet.Chosen chosen => Filter(node => chosen.Contains(nodes[node].Id)),
             NodeSet.Label label => Filter(node => nodes[node].ValueOf(label.Key) is not null),

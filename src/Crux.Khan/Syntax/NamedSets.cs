@@ -8,5 +8,8 @@ internal sealed class NamedSets
     /// <summary>The set is null where the statement has an error.</summary>
     public SortedDictionary<string, (Token Name, NodeSet? Set)> Definitions { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The text of each <c>let</c>, with standard spacing.</summary>
+    public SortedDictionary<string, string> Lines { get; } = new(StringComparer.Ordinal);
+
     public List<(Token Name, NodeSet.Named Set)> Uses { get; } = [];
 }

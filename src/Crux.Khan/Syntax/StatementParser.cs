@@ -53,6 +53,7 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
     private void Let()
     {
         const string Example = "let edge = label(edge) and cores >= 4";
+        var start = tokens.Position - 1;
         var name = tokens.Expect(TokenKind.Word, "a name for the set", Example);
         if (ExpressionParser.Reserved.Any(name.Is))
             throw new SyntaxException(name, $"{name.Quoted} is a keyword.", "Choose another name for the set.");
@@ -63,6 +64,7 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
         if (!tokens.AtLineEnd)
             throw tokens.Unexpected("'and', 'or' or the end of the line", Example, "and", "or");
         names.Definitions[name.Text] = (name, set);
+        names.Lines[name.Text] = string.Join('\n', tokens.LinesSince(start));
     }
 
     private Service Every()

@@ -37,6 +37,13 @@ public sealed class SignedDocument
     /// <summary>The content. Not to be trusted before <see cref="FindProblem"/> has returned null.</summary>
     public ReadOnlyMemory<byte> Body { get; }
 
+    /// <summary>The signature alone.</summary>
+    public ReadOnlyMemory<byte> Signature => _signature;
+
+    /// <summary>The bytes of another document of the same signer, from its signature and its body.</summary>
+    public byte[] WithBody(ReadOnlySpan<byte> signature, ReadOnlySpan<byte> body) =>
+        [Version, (byte)SignerKey.Length, .. SignerKey.Span, .. signature, .. body];
+
     /// <summary>Signs <paramref name="body"/>, and returns the document's bytes.</summary>
     /// <param name="flockId"><c>bloc/name</c>.</param>
     public static byte[] Sign(OperatorKey key, string kind, string flockId, ReadOnlySpan<byte> body) => Sign(key.Signer, kind, flockId, body);

@@ -20,6 +20,7 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
     private readonly Lock _gate = new();
     private readonly Wakeup _wakeup = new(node.Clock.Time);
     private readonly TaskCompletionSource _adopted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Dictionary<string, string> _prepared = [];
 
     /// <summary>Set whenever the report may have changed.</summary>
     public Wakeup Changed => changed;
@@ -46,7 +47,12 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
     public DeanReport Report(NodeInventory inventory)
     {
         lock (_gate)
-            return _witness.AddTo(new DeanReport { Inventory = inventory, Epoch = machine.Share?.Stored.Epoch ?? 0, Instances = { machine.Report() }, Volumes = { _picket.Volumes } });
+        {
+            var report = machine.Report(inventory);
+            report.Volumes.AddRange(_picket.Volumes);
+            report.Prepared.Add(_prepared);
+            return _witness.AddTo(report);
+        }
     }
 
     /// <summary>Takes proctor's share; false if it is older than the node's. One caller at a time.</summary>
@@ -60,7 +66,12 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
             share = share.RefuseNew(before, DiskProblem);
         foreach (var refusal in share.Refused.DistinctBy(it => (it.Assignment.Service, it.Reason)))
             reporter.Refused(refusal.Assignment.Id, refusal.Reason);
-        Update(() => machine.Share = share);
+        var prepared = share.Stored.Duties?.Prepare.ToDictionary(it => it.Key, it => DiskProblem ?? InstalledPrograms.FindProblem(it.Value) ?? "");
+        Update(() =>
+        {
+            machine.Share = share;
+            _prepared = prepared ?? [];
+        });
         _witness.Take(machine.Duties);
         return true;
     }

@@ -20,10 +20,11 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
     private IReadOnlyDictionary<string, string> _attributes = new Dictionary<string, string>();
     private (List<WantedInstance> Instances, List<string> Warnings) _local = ([], []);
     private volatile DeanDriver? _driver;
+    private volatile ProctorLink? _link;
 
     public IReadOnlyList<Google.Protobuf.Reflection.ServiceDescriptor> OperatorServices => [CommandDesk.Descriptor];
 
-    public IEnumerable<string> Warnings => _local.Warnings.Concat(_driver?.DiskProblem is { } problem ? [problem] : []);
+    public IEnumerable<string> Warnings => _local.Warnings.Concat(_driver?.DiskProblem is { } problem ? [problem] : []).Concat(_link?.Warnings ?? []);
 
     /// <summary>This node's instances, without asking proctor.</summary>
     public IEnumerable<InstanceState> Instances =>
@@ -56,7 +57,8 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
         if (problem is not null)
             _reporter.ShareFileProblem(problem);
         var driver = _driver = new DeanDriver(new DeanMachine(stored is null ? null : new DeanShare(stored, []), _local.Instances), store, new Wakeup(node.Clock.Time), node, _reporter);
-        await Loops.UntilFirstEndsAsync(stopping, driver.RunAsync, new ProctorLink(driver, ReadInventoryAsync, node, _reporter).RunAsync);
+        var link = _link = new ProctorLink(driver, ReadInventoryAsync, node, _reporter);
+        await Loops.UntilFirstEndsAsync(stopping, driver.RunAsync, link.RunAsync);
     }
 
     private IEnumerable<string> ListNeeded() => _driver?.ListNeeded() ?? new DeanMachine(new DeanShare(new ShareStore(node.FlockDirectory).Read(out _) ?? new(), []), []).Needed;

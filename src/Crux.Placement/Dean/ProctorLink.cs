@@ -1,6 +1,7 @@
 using Crux.Node.Systems;
 using Crux.Picket;
 using Crux.Scheduling;
+using Crux.Scheduling.Links;
 using Crux.Store;
 using Grpc.Core;
 
@@ -19,10 +20,17 @@ internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<
 
     private TimeSpan _delay = FirstDelay;
 
+    /// <summary>Null until the present stream's proctor has sent one, which that of release 0.2.0 never does.</summary>
+    private volatile Notice? _notice;
+
+    /// <summary>What proctor warns of.</summary>
+    public IEnumerable<string> Warnings => _notice?.Warnings ?? [];
+
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         await node.Get<IGroupInfo>().WhenCreatedAsync(cancellationToken);
         await dean.Adopted.WaitAsync(cancellationToken);
+        node.Reeve.InterestsReported += dean.Changed.Set;
         while (true)
         {
             await node.View.WhenAsync(view => LeaderOf(view) is not null, cancellationToken);
@@ -32,10 +40,11 @@ internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<
             {
                 await Loops.UntilFirstEndsAsync(cancellationToken, token => AttendAsync(leader, token), token => node.View.WhenAsync(view => view.Leader != leader.Id, token));
             }
-            catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
+            catch (Exception problem) when ((PlacementFault.IsOfNetwork(problem) || problem is InvalidDataException) && !cancellationToken.IsCancellationRequested)
             {
                 reporter.LinkEnded(problem.Message);
             }
+            _notice = null;
             await Task.Delay(_delay * (0.5 + Random.Shared.NextDouble()), node.Clock.Time, cancellationToken);
             _delay = TimeSpan.FromTicks(Math.Min(2 * _delay.Ticks, MaxDelay.Ticks));
         }
@@ -52,9 +61,11 @@ internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<
 
     private async Task ReadAsync(IAsyncStreamReader<ProctorMessage> messages, CancellationToken cancellationToken)
     {
+        var codec = new ShareCodec();
         await foreach (var message in messages.ReadAllAsync(cancellationToken))
         {
-            if (message.Share is { } share && !dean.Take(share))
+            _notice = message.Notice ?? _notice;
+            if (codec.Decode(message) is { } share && !dean.Take(share))
                 return;
             if (message.Lease is { } lease)
                 await dean.ExtendLeasesAsync(lease, cancellationToken);
@@ -64,15 +75,18 @@ internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<
 
     private async Task WriteAsync(IAsyncStreamWriter<DeanReport> reports, CancellationToken cancellationToken)
     {
+        var codec = new ReportCodec();
         DeanReport? last = null;
         while (true)
         {
             var report = dean.Report(await readInventory(cancellationToken));
+            report.Followed.AddRange(await node.Reeve.ListFollowedApisAsync(cancellationToken));
             var needsLease = report.Instances.Any(instance => instance is { Assignment.Exclusive: true } or { Status.Phase: InstancePhase.Stopping });
             if (needsLease || last is null || !report.SaysTheSameAs(last))
             {
                 report.SentTicks = node.Clock.Now().Ticks;
-                await reports.WriteAsync(last = report, cancellationToken);
+                last = report;
+                await reports.WriteAsync(codec.Encode(report, mayShorten: _notice is not null), cancellationToken);
             }
             await Task.Delay(ReportGap, node.Clock.Time, cancellationToken);
             await dean.Changed.WaitAsync(ReportPeriod, cancellationToken);

@@ -1,6 +1,5 @@
 using Crux.Intent;
 using Crux.Intent.Lists;
-using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
 using Crux.Scheduling;
 using Grpc.Core;
@@ -8,12 +7,13 @@ using Grpc.Core;
 namespace Crux.Placement.Operations;
 
 /// <summary>What <c>crux</c> calls on any node.</summary>
-internal sealed class PlacementsService(NodeContext node) : Placements.PlacementsBase
+internal sealed class PlacementsService(NodeContext node, IntentReader reader) : Placements.PlacementsBase
 {
-    private readonly IntentWriter _intent = new(node);
+    private readonly IntentWriter _intent = new(node, reader);
+    private readonly ListWriter _lists = new(node, reader);
     private readonly ProctorQueries _proctor = new(node);
 
-    public override Task<IntentReply> Apply(ApplyRequest request, ServerCallContext context) => _intent.ApplyAsync(request.Document.ToByteArray(), context.CancellationToken);
+    public override Task<IntentReply> Apply(ApplyRequest request, ServerCallContext context) => _lists.ApplyAsync(request, context.CancellationToken);
 
     public override Task<IntentReply> Update(ApplyRequest request, ServerCallContext context) => _intent.UpdateAsync(request.Document.ToByteArray(), context.CancellationToken);
 
@@ -23,7 +23,7 @@ internal sealed class PlacementsService(NodeContext node) : Placements.Placement
 
     public override Task<IntentReply> Force(StateRequest request, ServerCallContext context) => _intent.ForceAsync(request, context.CancellationToken);
 
-    public override Task<IntentReply> Delete(NameRequest request, ServerCallContext context) => _intent.DeleteAsync(request.Name, context.CancellationToken);
+    public override Task<IntentReply> Delete(NameRequest request, ServerCallContext context) => _lists.DeleteAsync(request.Name, context.CancellationToken);
 
     public override Task<IntentReply> Restart(NameRequest request, ServerCallContext context) => _intent.RestartAsync(request.Name, context.CancellationToken);
 
@@ -35,11 +35,23 @@ internal sealed class PlacementsService(NodeContext node) : Placements.Placement
 
     public override Task<IntentReply> Rebalance(RebalanceRequest request, ServerCallContext context) => _intent.RebalanceAsync(context.CancellationToken);
 
+    public override Task<IntentReply> AllowStop(AllowStopRequest request, ServerCallContext context) =>
+        _intent.AllowStopAsync(request, context.CancellationToken);
+
+    public override Task<IntentReply> ReleaseHold(ReleaseHoldRequest request, ServerCallContext context) =>
+        _intent.ReleaseHoldAsync(request, context.CancellationToken);
+
+    public override Task<IntentReply> ForgetNode(ForgetNodeRequest request, ServerCallContext context) =>
+        _intent.ForgetNodeAsync(request, context.CancellationToken);
+
+    public override Task<StopReply> CheckStops(StopQuery request, ServerCallContext context) =>
+        _proctor.CheckStopsAsync(request, context.CancellationToken);
+
     public override Task<PreviewReply> Preview(PreviewRequest request, ServerCallContext context) => _proctor.PreviewAsync(request, context.CancellationToken);
 
     public override async Task GetLists(GetListsRequest request, IServerStreamWriter<ListState> responseStream, ServerCallContext context)
     {
-        var catalog = new Catalog(await _intent.ReadAsync(context.CancellationToken), Signatures.Of(node));
+        var catalog = await reader.ReadCatalogAsync(context.CancellationToken);
         foreach (var list in catalog.Intent.Lists.Values.Where(list => request.Name.Length == 0 ? ServiceNames.IsIn(request.Horde, list.Name) : list.Name == request.Name))
         {
             var state = new ListState
@@ -49,6 +61,7 @@ internal sealed class PlacementsService(NodeContext node) : Placements.Placement
                 Signer = list.Document?.Signed is { } document ? node.Operators.NameOf(document.Signer) : "",
                 Instances = { list.Services.Select(service => (catalog.Services[service.Name].Effective ?? service).Instance) },
                 Source = request.Name.Length > 0 ? list.Body.Source : "",
+                ServiceHashes = { list.Table is null ? [] : list.Services.Select(service => service.Sources.List!.Hash) },
                 Hash = list.Document?.Hash ?? "",
                 Document = Document.BytesOf(request.Name.Length > 0 ? list.Document : null),
                 Problem = catalog.Signatures.CheckList(list) ?? "",

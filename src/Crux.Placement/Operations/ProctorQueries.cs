@@ -1,6 +1,7 @@
 using Crux.Node.Systems;
 using Crux.Placement.Dean;
 using Crux.Scheduling;
+using Google.Protobuf;
 using Grpc.Core;
 
 namespace Crux.Placement.Operations;
@@ -12,10 +13,10 @@ internal sealed class ProctorQueries(NodeContext node)
     private static readonly TimeSpan FirstAnswerLimit = TimeSpan.FromSeconds(4);
 
     /// <summary>Proctor's state, or else this node's own instances and the reason.</summary>
-    public async Task<PlacementState> GetStateAsync(StateRequest request, CancellationToken cancellationToken)
+    public async Task<PlacementState> GetStateAsync(StateRequest request, CancellationToken cancellationToken, TimeSpan? within = null)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(FirstAnswerLimit);
+        limit.CancelAfter(within ?? FirstAnswerLimit);
         try
         {
             using var call = (await ConnectAsync(cancellationToken)).GetState(request, cancellationToken: limit.Token);
@@ -42,6 +43,23 @@ internal sealed class ProctorQueries(NodeContext node)
         catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
         {
             throw PlacementFault.Refused(Explain(problem));
+        }
+    }
+
+    /// <summary>What a change would stop, or else why proctor can't tell.</summary>
+    public async Task<StopReply> CheckStopsAsync(StopQuery query, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (query.OwnNode)
+                query.NodeId = ByteString.CopyFrom(node.Facts.Id.ToArray());
+            var proctor = await ConnectAsync(cancellationToken);
+            return await proctor.CheckStopsAsync(query, deadline: DateTime.UtcNow + FirstAnswerLimit, cancellationToken: cancellationToken);
+        }
+        catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
+        {
+            var isOld = problem is RpcException { StatusCode: StatusCode.Unimplemented };
+            return new StopReply { Unavailable = isOld ? "the leader runs an earlier release" : "it does not answer", IsUnguarded = isOld };
         }
     }
 

@@ -1,7 +1,7 @@
 using Crux.Intent.Lists;
-using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
 using Crux.Pastiche;
+using Crux.Placement.Muster;
 using Crux.Store.Manifests;
 
 namespace Crux.Placement.Operations;
@@ -9,20 +9,32 @@ namespace Crux.Placement.Operations;
 /// <summary>Keeps the secrets and the archives of the versions that run, may soon run, or are the way back.</summary>
 internal static class ServiceNeeds
 {
-    public static void Register(NodeContext node)
+    public static void Register(NodeContext node, IntentReader reader)
     {
         node.Get<ManifestSystem>().KeepSecrets(async token =>
-            (await ListVersionsAsync(node, token)).SelectMany(service => service.Sources.Manifest?.Manifest?.Secrets.Values ?? []));
+            (await ListVersionsAsync(reader, token)).SelectMany(service => service.Sources.Manifest?.Manifest?.Secrets.Values ?? []));
 
         // A list names its archives itself, so it still runs if a muster record was removed while it was being applied.
         node.Get<IPastiche>().Retention.KeepInFlock(async token =>
-            from service in await ListVersionsAsync(node, token)
+            from service in await ListVersionsAsync(reader, token)
             from sum in service.Checksums
             where Checksum.TryParse(sum, out _, out _)
             select new FileReference(Checksum.Parse(sum), $"{service.Instance} of the list '{service.List}'"));
     }
 
-    private static async Task<IEnumerable<ListedService>> ListVersionsAsync(NodeContext node, CancellationToken cancellationToken) =>
-        new Catalog(await new IntentWriter(node).ReadAsync(cancellationToken), Signatures.Of(node)).Stored
+    /// <summary>The instances that run, may soon run, or are the way back.</summary>
+    public static async Task<List<InstanceUse>> ListUsesAsync(IntentReader reader, CancellationToken cancellationToken)
+    {
+        var services = (await reader.ReadCatalogAsync(cancellationToken)).Stored.ToList();
+        return
+        [
+            .. services.Select(it => it.Effective).OfType<ListedService>().Concat(services.Where(it => it.HasRequest).Select(it => it.Requested))
+                .Select(service => new InstanceUse(service.Instance, $"the list '{service.List}'")),
+            .. services.Select(it => it.Previous).OfType<ListedService>().Select(service => new InstanceUse(service.Instance, $"'crux update revert {service.Name}'")),
+        ];
+    }
+
+    private static async Task<IEnumerable<ListedService>> ListVersionsAsync(IntentReader reader, CancellationToken cancellationToken) =>
+        (await reader.ReadCatalogAsync(cancellationToken)).Stored
             .SelectMany(service => service.HasRequest || service.Requested.OwnFiles.Any() ? service.Runnable.Append(service.Requested) : service.Runnable);
 }

@@ -15,9 +15,9 @@ internal sealed class EnvoyPeersService(ProctorSystem proctor) : EnvoyPeers.Envo
             return;
         var (driver, events) = (await proctor.GetDriverAsync(context.CancellationToken), Channel.CreateBounded<EnvoyEvent>(1));
         var session = new EnvoySession(requestStream.Current.Name, PeerCaller.Of(context), next => _ = (next is not null && events.Writer.TryWrite(next)) || events.Writer.TryComplete());
-        var isOpen = driver.Runs(session.Node, session.Name);
-        driver.ChangeEnvoys((board, _) => isOpen = isOpen && board.TryOpen(session));
-        if (!isOpen)
+        var opened = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await driver.ChangeEnvoysAsync((board, _) => opened.SetResult(driver.Runs(session.Node, session.Name) && board.TryOpen(session)));
+        if (await Task.WhenAny(opened.Task, driver.Ended) != opened.Task || !await opened.Task)
             throw PlacementFault.Refused($"Another process is the envoy {session.Name}, or no list runs it on this node.");
         try
         {
@@ -29,7 +29,7 @@ internal sealed class EnvoyPeersService(ProctorSystem proctor) : EnvoyPeers.Envo
         }
         finally
         {
-            driver.ChangeEnvoys((board, _) => board.Close(session));
+            await driver.ChangeEnvoysAsync((board, _) => board.Close(session));
         }
 
         async Task WriteAsync(CancellationToken token)
@@ -40,8 +40,8 @@ internal sealed class EnvoyPeersService(ProctorSystem proctor) : EnvoyPeers.Envo
 
         async Task ReadAsync(CancellationToken token)
         {
-            while (await requestStream.MoveNext(token))
-                driver.ChangeEnvoys((_, now) => EnvoyBoard.Take(session, requestStream.Current, now));
+            await foreach (var answer in requestStream.ReadAllAsync(token))
+                await driver.ChangeEnvoysAsync((_, now) => EnvoyBoard.Take(session, answer, now));
         }
     }
 }

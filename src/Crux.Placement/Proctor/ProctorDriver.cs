@@ -1,243 +1,231 @@
+using System.Threading.Channels;
 using Crux.Intent;
+using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
 using Crux.Scheduling;
+using Crux.Scheduling.Changes;
 using Crux.Scheduling.Envoys;
+using Crux.Scheduling.Leases;
 using Crux.Scheduling.Proctor;
 using Crux.Store;
-using Grpc.Core;
 
 namespace Crux.Placement.Proctor;
 
-/// <summary>Runs a <see cref="ProctorMachine"/> for one epoch: feeds it group info and reports, and sends what it decides.</summary>
-/// <remarks>Thread-safe.</remarks>
-internal sealed class ProctorDriver(ProctorMachine machine, NodeContext node, IGroupInfo store, PlacementReporter reporter)
+/// <summary>Runs a <see cref="ProctorMachine"/> for one epoch: feeds it group info and reports, and sends and stores what it decides.</summary>
+/// <remarks>Thread-safe. Only the planning loop touches the machine; everything else reads its snapshots or posts to its inbox.</remarks>
+internal sealed class ProctorDriver
 {
+    /// <summary>Changes that wait for the planning loop. When it is full, their senders wait.</summary>
+    private const int MaxWaiting = 1_024;
+
     private static readonly TimeSpan IdlePeriod = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Reports that arrive within this time are planned together.</summary>
     private static readonly TimeSpan StepGap = TimeSpan.FromMilliseconds(20);
 
-    private readonly Lock _gate = new();
-    private readonly Dictionary<NodeId, DeanConnection> _deans = [];
-    private readonly Wakeup _wakeup = new(node.Clock.Time);
-    private readonly Wakeup _balanced = new(node.Clock.Time);
-    private readonly Wakeup _stepped = new(node.Clock.Time);
+    private readonly ProctorMachine _machine;
+    private readonly NodeContext _node;
+    private readonly IGroupInfo _store;
+    private readonly PlacementReporter _reporter;
+    private readonly Wakeup _wakeup, _stepped;
+    private readonly Channel<Action> _inbox = Channel.CreateBounded<Action>(MaxWaiting);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private long _balancedRevision;
+    private volatile ProctorStep? _lastStep;
+    private long _lastLookTicks;
+    private int _haveOperatorsChanged;
 
-    /// <summary>The highest epoch that a dean has reported. If it is above this one, this proctor is outdated, or the store was replaced.</summary>
-    public ulong HighestEpoch { get; private set; }
+    public ProctorDriver(IntentSnapshot intent, NodeContext node, PlacementReporter reporter)
+    {
+        var began = node.Clock.Now();
+        _machine = new ProctorMachine(intent, Signatures.Of(node), began, _ => node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        _node = node;
+        _store = node.Get<IGroupInfo>();
+        _reporter = reporter;
+        _wakeup = new(node.Clock.Time);
+        _stepped = new(node.Clock.Time);
+        _lastLookTicks = began.Ticks;
+        Deans = new DeanDesk(new LeaseBook(intent.Epoch, began), _machine.Snapshot, node, _wakeup);
+    }
+
+    public DeanDesk Deans { get; }
 
     public Task Ended => _ended.Task;
 
-    /// <summary>A paused node still sees itself lead when it goes on; the leader's lease tells the truth.</summary>
-    private bool IsFenced => node.Clock.Now() < node.View.FencedUntil;
+    private bool IsFenced => _node.Clock.Now() < _node.View.FencedUntil;
 
     /// <summary>Runs until another proctor is seen.</summary>
-    public async Task RunAsync(CancellationToken cancellationToken)
+    public async Task<TermEnd> RunAsync(CancellationToken cancellationToken)
     {
+        _node.Operators.Changed += NoteOperators;
         try
         {
-            await Loops.UntilFirstEndsAsync(cancellationToken, StepAsync, FollowIntentAsync, EndRebalancesAsync, StoreRolloutsAsync);
+            await Loops.UntilFirstEndsAsync(cancellationToken, FollowIntentAsync, PlanAsync, StoreAsync);
+            return _machine.End ?? default;
         }
         finally
         {
-            lock (_gate)
-            {
-                _ended.SetResult();
-                foreach (var dean in _deans.Values)
-                    dean.Close();
-            }
-        }
-    }
-
-    /// <summary>Serves one dean's stream until either side ends it.</summary>
-    public async Task AttendAsync(NodeId dean, IAsyncStreamReader<DeanReport> reports, IAsyncStreamWriter<ProctorMessage> messages, CancellationToken cancellationToken)
-    {
-        var connection = new DeanConnection(node.Clock.Time);
-        lock (_gate)
-        {
-            if (Ended.IsCompleted)
-                return;
-            Drop(dean);
-            _deans[dean] = connection;
-        }
-        try
-        {
-            await Loops.UntilFirstEndsAsync(cancellationToken, token => connection.WriteAsync(messages, token), async token =>
-            {
-                while (await reports.MoveNext(token))
-                    Receive(dean, connection, reports.Current);
-            });
-        }
-        finally
-        {
-            lock (_gate)
-            {
-                if (_deans.GetValueOrDefault(dean) == connection)
-                    Drop(dean);
-            }
+            _node.Operators.Changed -= NoteOperators;
+            _inbox.Writer.TryComplete();
+            _ended.SetResult();
+            Deans.Close();
         }
     }
 
     public PlacementState GetState(StateRequest request)
     {
-        lock (_gate)
+        var state = StateView.Of(Deans.Snapshot, request);
+        state.SnapshotAgeMs = (long)(_node.Clock.Now() - new Instant(Volatile.Read(ref _lastLookTicks))).TotalMilliseconds;
+        return state;
+    }
+
+    public Task<PreviewReply> PreviewAsync(PreviewRequest request) => ComputeAsync(() =>
+    {
+        try
         {
-            // So that the answer never mixes new reports with an old plan.
-            Step();
-            return StateView.Of(machine, request, node.Clock.Now());
+            return new PlanPreview(Present(Deans.Snapshot), request).Compute();
         }
+        catch (RefusalException refusal)
+        {
+            throw PlacementFault.Refused(refusal.Message);
+        }
+    });
+
+    public Task<StopReply> CheckStopsAsync(StopQuery query)
+    {
+        var snapshot = Deans.Snapshot;
+        return ComputeAsync(() => StopCheck.Answer(query, Present(snapshot), snapshot.Table));
     }
 
-    public PreviewReply Preview(PreviewRequest request)
-    {
-        PlanPreview preview;
-        lock (_gate)
-            preview = new PlanPreview(machine, request, node.Clock.Now());
-        return preview.Compute();
-    }
+    /// <summary>Has the planning loop make a change. Does nothing once the term has ended.</summary>
+    public Task ChangeEnvoysAsync(Action<EnvoyBoard, Instant> change) => PostAsync(
+        () => _machine.ChangeEnvoys(board => change(board, _node.Clock.Now())), CancellationToken.None);
 
-    public void ChangeEnvoys(Action<EnvoyBoard, Instant> change)
+    public bool Runs(NodeId host, string service) => Deans.Snapshot.Situation.Book.Runs(host, service);
+
+    // On a thread of its own, because the thread pool of a small machine must stay free for leases and reads.
+    private static Task<T> ComputeAsync<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private Situation Present(ProctorSnapshot snapshot) =>
+        snapshot.Situation with { Now = _node.Clock.Now(), NowUnixMs = _node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds() };
+
+    private void NoteOperators()
     {
-        lock (_gate)
-            machine.ChangeEnvoys(board => change(board, node.Clock.Now()));
+        Volatile.Write(ref _haveOperatorsChanged, 1);
         _wakeup.Set();
     }
 
-    public bool Runs(NodeId host, string service)
+    private async Task PostAsync(Action action, CancellationToken cancellationToken)
     {
-        lock (_gate)
-            return machine.Runs(host, service);
-    }
-
-    private void Receive(NodeId dean, DeanConnection connection, DeanReport report)
-    {
-        if (report.Inventory is null || report.Instances.Any(instance => instance.Status is null))
-            throw PlacementFault.Refused("The report is incomplete.");
-        lock (_gate)
+        while (await _inbox.Writer.WaitToWriteAsync(cancellationToken) && !_inbox.Writer.TryWrite(action))
         {
-            if (_deans.GetValueOrDefault(dean) != connection)
-                return;
-            HighestEpoch = Math.Max(HighestEpoch, report.Epoch);
-            var leases = machine.Receive(dean, report, node.Clock.Now());
-            if (leases.Count > 0 && IsFenced && HighestEpoch <= machine.Epoch)
-                connection.Send(new LeaseGrant { SentTicks = report.SentTicks, Ids = { leases } });
         }
         _wakeup.Set();
     }
 
-    private void Drop(NodeId dean)
+    private async Task PlanAsync(CancellationToken cancellationToken)
     {
-        if (_deans.Remove(dean, out var connection))
-            connection.Close();
-        machine.Disconnected(dean, node.Clock.Now());
+        while (_machine.End is null)
+        {
+            await ComputeAsync(Step);
+            if (!IsFenced || _machine.NextStep > _node.Clock.Now())
+                await Task.Delay(StepGap, _node.Clock.Time, cancellationToken);
+            var now = _node.Clock.Now();
+            var due = IsFenced ? Instant.Max(now, Instant.Min(_machine.NextStep, now + IdlePeriod)) : now + IdlePeriod;
+            await _wakeup.WaitAsync(due - now, cancellationToken);
+        }
     }
 
-    private void Step()
+    private bool Step()
     {
+        var view = _node.View.Current;
+        for (var left = _inbox.Reader.Count; left > 0 && _inbox.Reader.TryRead(out var action); left--)
+            action();
+        if (Interlocked.Exchange(ref _haveOperatorsChanged, 0) == 1)
+            _machine.Take(_machine.Intent, _node.Clock.Now());
         if (!IsFenced)
-            return;
-        var view = node.View.Current;
-        bool IsAlive(NodeId id) => view.Find(id) is { Status: MemberStatus.Alive };
-        foreach (var gone in _deans.Keys.Where(dean => !IsAlive(dean)).ToList())
-            Drop(gone);
-        var alive = view.Size - view.UnnamedUnreachable - view.Members.Count(member => member.Status != MemberStatus.Alive);
-        // A node whose daemon is being updated gets the longer grace of a member.
-        var restarting = node.Get<ProctorSystem>().FindRestarting();
-        foreach (var (dean, share) in machine.Step(node.Clock.Now(), alive + (restarting is { } updated && !IsAlive(updated) ? 1 : 0), id => id == restarting || IsAlive(id)))
-            _deans[dean].Send(share);
-        // The leader keeps the peers of hordes up to date.
-        if (!machine.Intent.Hordes.IsEmpty)
-            node.Get<IHordeRecords>().Follow();
-        if (machine.Transaction is not null)
-            _stepped.Set();
-        if (machine.IsBalanced && machine.Planned.Rebalance != 0)
+            return false;
+
+        foreach (var (dean, news) in Deans.TakeNews(IsAlive))
         {
-            Volatile.Write(ref _balancedRevision, machine.Planned.Rebalance);
-            _balanced.Set();
+            if (news.Report is { } report)
+                _machine.Receive(dean, report, news.IsFirst, _node.Clock.Now());
+            if (news.IsGone)
+                _machine.Disconnected(dean, _node.Clock.Now());
         }
+        // A node whose daemon is being updated gets the longer grace of a member.
+        var restarting = _node.Get<ProctorSystem>().FindRestarting();
+        var alive = view.Size - view.UnnamedUnreachable - view.Members.Count(member => member.Status != MemberStatus.Alive);
+        var members = alive + (restarting is { } updated && !IsAlive(updated) ? 1 : 0);
+        var step = _machine.Step(_node.Clock.Now(), members, id => id == restarting || IsAlive(id));
+        Volatile.Write(ref _lastLookTicks, _node.Clock.Now().Ticks);
+        if (step is not null)
+            Publish(step);
+        return step is not null;
+
+        bool IsAlive(NodeId id) => view.Find(id) is { Status: MemberStatus.Alive };
     }
 
-    private async Task StepAsync(CancellationToken cancellationToken)
+    private void Publish(ProctorStep step)
     {
-        while (true)
-        {
-            Instant due;
-            lock (_gate)
-            {
-                if (machine.Intent.Epoch != machine.Epoch || HighestEpoch > machine.Epoch)
-                    return;
-                Step();
-                var now = node.Clock.Now();
-                due = machine.NextStep > now ? Instant.Min(machine.NextStep, now + IdlePeriod) : now + IdlePeriod;
-            }
-            await Task.Delay(StepGap, node.Clock.Time, cancellationToken);
-            await _wakeup.WaitAsync(TimeSpan.FromTicks(Math.Max(0, (due - node.Clock.Now()).Ticks)), cancellationToken);
-        }
+        if (step.Snapshot.Hold?.Cause != Deans.Snapshot.Hold?.Cause)
+            _reporter.HoldChanged(step.Snapshot.Hold?.Reason);
+        Deans.Publish(step);
+        _lastStep = step;
+        if (step.Transaction is not null)
+            _stepped.Set();
+        // The leader keeps the peers of hordes up to date.
+        if (!_machine.Intent.Hordes.IsEmpty)
+            _node.Get<IHordeRecords>().Follow();
     }
 
     private async Task FollowIntentAsync(CancellationToken cancellationToken)
     {
-        var intent = machine.Intent;
+        var revision = Deans.Snapshot.Situation.Intent.Revision;
         for (var isCurrent = true; ; isCurrent = false)
         {
             try
             {
                 if (!isCurrent)
-                    Publish(intent = IntentSnapshot.Of(await store.ListAsync(IntentKeys.All, cancellationToken)));
-                await foreach (var batch in store.WatchAsync(IntentKeys.All, intent.Revision, cancellationToken))
-                    Publish(intent = intent.After(batch));
+                {
+                    var listing = await _store.ListAsync(IntentKeys.All, cancellationToken);
+                    await PostAsync(() => _machine.Take(_machine.Intent.UpdatedTo(listing), _node.Clock.Now()), cancellationToken);
+                    revision = listing.Revision;
+                }
+                await foreach (var batch in _store.WatchAsync(IntentKeys.All, revision, cancellationToken))
+                    await PostAsync(() => _machine.Take(batch, _node.Clock.Now()), cancellationToken);
             }
             catch (GroupInfoException problem)
             {
                 // Proctor goes on with the intent that it has.
-                reporter.StoreUnavailable(problem.Message);
+                _reporter.StoreUnavailable(problem.Message);
             }
-            await Task.Delay(IdlePeriod, node.Clock.Time, cancellationToken);
+            await Task.Delay(IdlePeriod, _node.Clock.Time, cancellationToken);
         }
     }
 
-    private void Publish(IntentSnapshot intent)
+    private async Task StoreAsync(CancellationToken cancellationToken)
     {
-        lock (_gate)
-            machine.Intent = intent;
-        _wakeup.Set();
-    }
-
-    private async Task StoreRolloutsAsync(CancellationToken cancellationToken)
-    {
-        for (var stored = 0L; ; await _stepped.WaitAsync(Timeout.InfiniteTimeSpan, cancellationToken))
+        for (var stored = 0L; ; await _stepped.WaitAsync(IdlePeriod, cancellationToken))
         {
-            InfoTransaction? transaction;
-            lock (_gate)
-                transaction = IsFenced && machine.Planned.Revision >= stored ? machine.Transaction : null;
+            // A step that has not seen the last write would only repeat it.
+            if (!IsFenced || _lastStep is not { Transaction: { } transaction } step || step.Snapshot.Situation.Intent.Revision < stored)
+                continue;
             try
             {
-                if (transaction is not null && await store.CommitAsync(transaction, cancellationToken) is { Succeeded: true } outcome)
+                if (await _store.CommitAsync(transaction, cancellationToken) is { Succeeded: true } outcome)
                     stored = outcome.Revision;
             }
-            catch (GroupInfoException problem)
+            catch (GroupInfoException problem) when (problem.Fault == InfoFault.Refused)
             {
-                reporter.StoreUnavailable(problem.Message);
-                await Task.Delay(IdlePeriod, node.Clock.Time, cancellationToken);
-            }
-        }
-    }
-
-    private async Task EndRebalancesAsync(CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            await _balanced.WaitAsync(Timeout.InfiniteTimeSpan, cancellationToken);
-            try
-            {
-                await store.CommitAsync(new([new(IntentKeys.Rebalance, Volatile.Read(ref _balancedRevision))], [new(IntentKeys.Rebalance, null)]), cancellationToken);
+                _reporter.StoreUnavailable(problem.Message);
+                await PostAsync(() => _machine.NoteRefusal(transaction, problem.Message, _node.Clock.Now()), cancellationToken);
             }
             catch (GroupInfoException problem)
             {
-                reporter.StoreUnavailable(problem.Message);
+                _reporter.StoreUnavailable(problem.Message);
+                await Task.Delay(IdlePeriod, _node.Clock.Time, cancellationToken);
             }
         }
     }

@@ -12,7 +12,7 @@ internal sealed class ProctorPeersService(ProctorSystem proctor) : ProctorPeers.
         var driver = await proctor.GetDriverAsync(context.CancellationToken);
         try
         {
-            await driver.AttendAsync(PeerCaller.Of(context), requestStream, responseStream, context.CancellationToken);
+            await driver.Deans.AttendAsync(PeerCaller.Of(context), requestStream, responseStream, context.CancellationToken);
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException)
         {
@@ -27,5 +27,8 @@ internal sealed class ProctorPeersService(ProctorSystem proctor) : ProctorPeers.
             await responseStream.WriteAsync(part, context.CancellationToken);
     }
 
-    public override async Task<PreviewReply> Preview(PreviewRequest request, ServerCallContext context) => (await proctor.GetDriverAsync(context.CancellationToken)).Preview(request);
+    public override async Task<PreviewReply> Preview(PreviewRequest request, ServerCallContext context) => await (await proctor.GetDriverAsync(context.CancellationToken)).PreviewAsync(request);
+
+    public override async Task<StopReply> CheckStops(StopQuery request, ServerCallContext context) =>
+        await (await proctor.GetDriverAsync(context.CancellationToken)).CheckStopsAsync(request);
 }

@@ -1,15 +1,14 @@
-using System.Globalization;
 using System.Runtime.CompilerServices;
-using System.Text;
 using Crux.Intent;
-using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Node.Bootstrap;
 using Crux.Node.Systems;
 using Crux.Placement.Muster;
 using Crux.Placement.Operations;
+using Crux.Scheduling.Leases;
 using Crux.Scheduling.Proctor;
 using Crux.Services;
+using Crux.Services.Operator;
 using Crux.Store;
 using Crux.Store.Manifests;
 using Microsoft.AspNetCore.Builder;
@@ -22,12 +21,16 @@ namespace Crux.Placement.Proctor;
 /// <summary>Runs proctor whenever this node is the flock's elected leader, each time under a new epoch that it raises in group info.</summary>
 internal sealed class ProctorSystem(NodeContext node) : INodeSystem
 {
+    /// <summary>Above the report of a full node, and above all services of one list.</summary>
+    private const int MaxMessageBytes = 16 << 20;
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long a caller waits for a proctor that is about to start.</summary>
     private static readonly TimeSpan StartWait = TimeSpan.FromSeconds(2);
 
     private readonly IGroupInfo _store = node.Get<IGroupInfo>();
+    private readonly IntentReader _intent = new(node);
     private readonly PlacementReporter _reporter = new(node.Loggers);
     private readonly Latest<Term> _term = new(new Term(null, Standing.Idle));
 
@@ -43,12 +46,15 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
     {
         var system = new ProctorSystem(node);
         node.Get<ManifestSystem>().RunsApplication = (host, service) => system._term.Current.Driver?.Runs(host, service) == true;
-        node.Get<MusterSystem>().KeepInstances(async token => await new IntentWriter(node).ListUsesAsync(token));
-        ServiceNeeds.Register(node);
+        node.Get<MusterSystem>().KeepInstances(async token => await ServiceNeeds.ListUsesAsync(system._intent, token));
+        ServiceNeeds.Register(node, system._intent);
         return system;
     }
 
-    public void AddServices(IServiceCollection services) => services.AddSingleton(this);
+    public Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) => ProctorFindings.ListAsync(node, cancellationToken);
+
+    public void AddServices(IServiceCollection services) => services.AddSingleton(this).AddSingleton(_intent).AddGrpc()
+        .AddServiceOptions<ProctorPeersService>(options => options.MaxReceiveMessageSize = MaxMessageBytes);
 
     public void MapOperatorServices(IEndpointRouteBuilder routes)
     {
@@ -102,44 +108,60 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
 
     private async Task ServeAsync(CancellationToken cancellationToken)
     {
-        for (var floor = 0UL; ; await Task.Delay(RetryDelay, node.Clock.Time, cancellationToken))
+        for (var last = default(TermEnd); ; await Task.Delay(RetryDelay, node.Clock.Time, cancellationToken))
         {
-            if (await TryRaiseEpochAsync(floor, cancellationToken) is not { } intent)
+            if (await TryRaiseEpochAsync(last, cancellationToken) is not { } intent)
                 continue;
-            var driver = new ProctorDriver(new ProctorMachine(intent.Epoch, intent, Signatures.Of(node), node.Clock.Now(), _ => node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds()), node, _store, _reporter);
+            var driver = new ProctorDriver(intent, node, _reporter);
             _reporter.TermBegan(intent.Epoch);
             _term.Publish(new Term(driver, Standing.Done));
             try
             {
-                await driver.RunAsync(cancellationToken);
+                last = await driver.RunAsync(cancellationToken);
             }
             finally
             {
                 _reporter.TermEnded();
                 _term.Publish(new Term(null, Standing.Idle));
             }
-            floor = driver.HighestEpoch;
         }
     }
 
-    private async Task<IntentSnapshot?> TryRaiseEpochAsync(ulong floor, CancellationToken cancellationToken)
+    // Returns the intent with the new epoch.
+    private async Task<IntentSnapshot?> TryRaiseEpochAsync(TermEnd last, CancellationToken cancellationToken)
     {
         try
         {
-            var listing = await _store.ListAsync(IntentKeys.All, cancellationToken);
+            var intent = IntentSnapshot.Of(await _store.ListAsync(IntentKeys.All, cancellationToken));
             if (node.Clock.Now() >= node.View.FencedUntil)
                 return null;
-            var intent = IntentSnapshot.Of(listing);
-            var epoch = Math.Max(intent.Epoch, floor) + 1;
-            var unchanged = new InfoCondition(IntentKeys.Epoch, listing.Entries.FirstOrDefault(entry => entry.Key == IntentKeys.Epoch)?.Revision ?? 0);
-            var write = new InfoWrite(IntentKeys.Epoch, Encoding.ASCII.GetBytes(epoch.ToString(CultureInfo.InvariantCulture)));
-            return (await _store.CommitAsync(new([unchanged], [write]), cancellationToken)).Succeeded ? intent with { Epoch = epoch } : null;
+            var random = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+            var (epoch, transaction) = EpochRules.Raise(intent, last, random, node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds());
+            if (!await TryCommitAsync(transaction, intent, cancellationToken))
+                return null;
+            intent = intent.UpdatedTo(await _store.ListAsync(IntentKeys.All, cancellationToken));
+            return intent.Epoch == epoch ? intent : null;
         }
         catch (GroupInfoException problem)
         {
             _reporter.StoreUnavailable(problem.Message);
-            _term.Publish(new Term(null, Standing.Waiting("a majority of the keepers of group info")));
+            var lacking = problem.Fault == InfoFault.Refused ? "room in group info" : "a majority of the keepers of group info";
+            _term.Publish(new Term(null, Standing.Waiting(lacking)));
             return null;
+        }
+    }
+
+    private async Task<bool> TryCommitAsync(InfoTransaction transaction, IntentSnapshot intent, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await _store.CommitAsync(transaction, cancellationToken)).Succeeded;
+        }
+        catch (GroupInfoException problem) when (problem.Fault == InfoFault.Refused)
+        {
+            // A store of release 0.2.0 has no reserve, and can do without its id until it has room.
+            var essential = transaction with { Writes = [.. transaction.Writes.Where(write => write.Key != IntentKeys.Proctor)] };
+            return (await _store.CommitAsync(WritePlanner.FromReserve(essential, intent), cancellationToken)).Succeeded;
         }
     }
 

@@ -93,6 +93,17 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
         _starts[id] = new Attempt(now + delay, delay, refusal, mayPass);
     }
 
+    /// <summary>The part of the node's report that this machine knows.</summary>
+    public DeanReport Report(NodeInventory inventory) => new()
+    {
+        Inventory = inventory,
+        Level = Assignments.Level,
+        Epoch = Share?.Stored.Epoch ?? 0,
+        StoreId = Share?.Stored.StoreId ?? 0,
+        Restarted = Share is not null && ReferenceEquals(Share, _fromDisk),
+        Instances = { Report() },
+    };
+
     /// <summary>Everything that the node runs, should run, refuses, or has recently stopped.</summary>
     public List<InstanceReport> Report()
     {

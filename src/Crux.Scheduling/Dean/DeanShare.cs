@@ -14,7 +14,7 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
     public const uint Version = 1;
 
     /// <summary>The most instances on one node.</summary>
-    public const int MaxInstances = 1_000;
+    public const int MaxInstances = Assignments.MaxPerNode;
 
     /// <summary>The share after <paramref name="offer"/>; null if the offer is older than this one.</summary>
     public DeanShare? Take(Share offer, Signatures signatures)
@@ -24,7 +24,7 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
         signatures = signatures.With(HordeBook.Of(offer.Hordes));
         var known = Stored.Assignments.ToDictionary(it => it.Spec.Id);
         var offered = offer.Lists.Select(raw => new Document(raw.Memory).List).Select(list => (List: list, Problem: signatures.CheckList(list))).ToList();
-        var stored = new StoredShare { Version = Version, Epoch = offer.Epoch, Generation = offer.Generation, Duties = offer.Duties };
+        var stored = new StoredShare { Version = Version, Epoch = offer.Epoch, Generation = offer.Generation, Duties = offer.Duties, StoreId = offer.StoreId };
         var refused = new List<(Assignment, string)>();
         var assignments = offer.Assignments.DistinctBy(assignment => assignment.Id).ToList();
         stored.Assignments.AddRange(assignments.Select(assignment => known.GetValueOrDefault(assignment.Id)).OfType<StoredAssignment>());
@@ -53,9 +53,10 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
     {
         var known = before.Stored.Assignments.Select(it => it.Spec.Id).ToHashSet();
         var isKnown = Stored.Assignments.ToLookup(it => known.Contains(it.Spec.Id));
-        return new DeanShare(
-            new StoredShare { Version = Version, Epoch = Stored.Epoch, Generation = Stored.Generation, Duties = Stored.Duties, Manifests = { Stored.Manifests }, Assignments = { isKnown[true] } },
-            [.. Refused, .. isKnown[false].Select(it => (it.Assignment, reason))]);
+        var kept = Stored.Clone();
+        kept.Assignments.Clear();
+        kept.Assignments.AddRange(isKnown[true]);
+        return new DeanShare(kept, [.. Refused, .. isKnown[false].Select(it => (it.Assignment, reason))]);
     }
 
     // Files that can't be verified stay as they are.

@@ -1,6 +1,7 @@
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
+using Crux.Scheduling.Holds;
 
 namespace Crux.Scheduling.Jobs;
 
@@ -18,8 +19,19 @@ internal static class JobCalendar
     /// <summary>The run that is under way; null if none is.</summary>
     public static JobRun? CurrentOf(JobRecord? record) => record is { Version: Version, Runs: [{ EndedUnixMs: 0 } run, ..] } ? run : null;
 
+    /// <summary>Whether a run may begin now. One that counts nodes would leave out those that are missing.</summary>
+    public static bool MayBegin(ListedService job, Restraint restraint) =>
+        restraint != Restraint.StoreInDoubt && (restraint != Restraint.NodesMissing || !job.Statement.CountsNodes);
+
+    /// <summary>The fewest indexes that must succeed in the current run. A node that is lost with one of them does not lower that.</summary>
+    public static int LeastOf(ListedService job, IntentSnapshot intent, IReadOnlyList<Absence> absent) =>
+        job.Statement.CountsNodes && absent.Any(node => node.MayRun(job.List))
+            ? CurrentOf(intent.Jobs.GetValueOrDefault(job.Name))?.Wanted ?? 0
+            : 0;
+
     /// <summary>A copy of the job's record as it should be now, with a new run if one is due.</summary>
-    public static JobState Advance(ListedService job, IntentSnapshot intent, long nowUnixMs)
+    /// <param name="mayBegin">If false, a run that is due stays so.</param>
+    public static JobState Advance(ListedService job, IntentSnapshot intent, long nowUnixMs, bool mayBegin = true)
     {
         var (schedule, record) = (job.Statement.Schedule, intent.Jobs.GetValueOrDefault(job.Name)?.Clone() ?? new JobRecord { Version = Version });
         var state = new JobState { Record = record };
@@ -31,7 +43,7 @@ internal static class JobCalendar
         var cause = FindNext() is > 0 and var due && due <= nowUnixMs ? "schedule"
             : request > last.Request ? "operator"
             : schedule is null && !record.Succeeded && last.Digest != job.Digest + job.FilesDigest ? "apply" : null;
-        if (cause is null || CurrentOf(record) is not null)
+        if (cause is null || !mayBegin || CurrentOf(record) is not null)
             return state;
         record.Runs.Insert(0, new JobRun { Number = last.Number + 1, Cause = cause, StartedUnixMs = nowUnixMs, Digest = job.Digest + job.FilesDigest, Request = request });
         while (record.Runs.Count > MaxRuns)
@@ -50,6 +62,20 @@ internal static class JobCalendar
             state.Problem = $"The leader does not know the time zone {schedule.Zone}, so {job.Name} is not scheduled. Install tzdata on all nodes.";
             return 0;
         }
+    }
+
+    /// <summary>The record of a <c>once</c> job that an operator says has succeeded, although group info does not know of it.</summary>
+    public static JobRecord AsSucceeded(string job, IntentSnapshot intent, long nowUnixMs)
+    {
+        var record = intent.Jobs.GetValueOrDefault(job) is { Version: Version } stored ? stored.Clone() : new JobRecord { Version = Version };
+        var last = record.Runs.FirstOrDefault() ?? new();
+        // A finished run that has taken the last request, so that neither it nor a run under way goes on.
+        var run = new JobRun { Number = last.Number + 1, Cause = "operator", StartedUnixMs = nowUnixMs, EndedUnixMs = nowUnixMs };
+        run.Request = intent.JobRequests.GetValueOrDefault(job);
+        CurrentOf(record)?.EndedUnixMs = nowUnixMs;
+        record.Runs.Insert(0, run);
+        record.Succeeded = true;
+        return record;
     }
 
     /// <summary>The keys of jobs that no list has any more. A finished <c>once</c> job keeps its record, so that it does not run again if its list returns.</summary>

@@ -1,5 +1,6 @@
 using Crux.Intent;
 using Crux.Machines.Registry;
+using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Services;
 
@@ -13,14 +14,30 @@ internal sealed class JobStep : ServiceStep
     /// <summary>How often the wall clock is read again, since it may be set.</summary>
     private const long MaxWaitMs = 30_000;
 
-    public JobStep(ServiceFacts facts, long nowUnixMs)
+    private readonly IReadOnlyList<Absence> _absent;
+    private readonly long _heldSinceUnixMs;
+
+    /// <param name="heldSinceUnixMs">When the hold for missing nodes began; 0 if there is none.</param>
+    public JobStep(ServiceFacts facts, IReadOnlyList<Absence> absent, long heldSinceUnixMs, long nowUnixMs)
     {
-        (Facts, State) = (facts, JobCalendar.Advance(facts.Service, facts.Intent, nowUnixMs));
+        _absent = absent;
+        _heldSinceUnixMs = heldSinceUnixMs;
+        Facts = facts;
+        State = JobCalendar.Advance(facts.Service, facts.Intent, nowUnixMs, JobCalendar.MayBegin(facts.Service, facts.Restraint));
+        if (facts.Restraint != Restraint.None && !State.Equals(JobCalendar.Advance(facts.Service, facts.Intent, nowUnixMs)))
+            WaitsFor = ServiceFacts.Held;
+        // The record may be older than the job's last run, so nothing follows from it, and nothing is written over it.
+        if (facts.Restraint == Restraint.StoreInDoubt)
+            return;
+
         var stored = facts.Intent.Jobs.GetValueOrDefault(Service.Name);
         var (run, limitMs) = (JobCalendar.CurrentOf(stored), (long)Service.Statement.Program.RunLimit.TotalMilliseconds);
         var dueAt = run is null ? State.NextUnixMs : limitMs > 0 ? run.StartedUnixMs + limitMs : 0;
         Wait = dueAt > nowUnixMs ? TimeSpan.FromMilliseconds(Math.Min(dueAt - nowUnixMs, MaxWaitMs)) : null;
         var next = State.Record.Clone();
+        // From its first record on, so that no loss of a node can come before it.
+        if (JobCalendar.CurrentOf(next) is { } current && Service.Statement.CountsNodes)
+            current.Wanted = Needed;
         if (run is not null)
             Continue(next, isOverdue: dueAt > 0 && Wait is null, nowUnixMs);
         else if (next.Version == JobCalendar.Version)
@@ -37,6 +54,9 @@ internal sealed class JobStep : ServiceStep
     /// <summary>How soon it must be stepped again even if nothing changes.</summary>
     public TimeSpan? Wait { get; }
 
+    /// <summary>How many indexes must succeed.</summary>
+    public int Needed => Math.Max(Plan.Wanted, JobCalendar.LeastOf(Service, Facts.Intent, _absent));
+
     protected override ServiceFacts Facts { get; }
 
     private static bool HasEnded(PlacedInstance instance) => instance.State is InstanceStates.Exited or InstanceStates.Failed;
@@ -46,16 +66,24 @@ internal sealed class JobStep : ServiceStep
         var (run, done) = (next.Runs[0], next.Done.ToHashSet());
         var kept = Facts.Instances.Where(it => it.Assignment.Run == run.StartedUnixMs && Stays(it, done)).OrderBy(it => it.State != InstanceStates.Exited).DistinctBy(it => it.Assignment.Index).ToList();
         Stops.AddRange(Facts.Instances.Except(kept));
-        Ready = Math.Min(done.Count, Math.Max(0, Plan.Wanted - 1));
+        Ready = Math.Min(done.Count, Math.Max(0, Needed - 1));
         next.Done.AddRange(kept.Where(it => it.State == InstanceStates.Exited).Select(it => it.Assignment.Index).Where(done.Add));
         var failed = kept.Find(it => it.State == InstanceStates.Failed);
         var missing = Plan.Slots.ExceptBy(done.Concat(kept.Select(it => it.Assignment.Index)), slot => slot.Index).ToList();
-        var isComplete = kept.TrueForAll(HasEnded) && (failed is not null || (missing.Count == 0 && done.Count >= Math.Max(1, Plan.Wanted)));
+        var isComplete = kept.TrueForAll(HasEnded) && (failed is not null || (missing.Count == 0 && done.Count >= Math.Max(1, Needed)));
         if (isComplete || isOverdue)
         {
             var failure = failed is not null ? Facts.Blame(failed, $"failed: {failed.Report!.Status.LastExit}").Reason : isComplete ? "" : "it did not finish within its deadline";
             (run.EndedUnixMs, run.Failure) = (nowUnixMs, string.Concat(failure.EnumerateRunes().Take(MaxFailureLength)));
             next.Succeeded |= failure.Length == 0;
+            return;
+        }
+        if (done.Count + kept.Count(it => !HasEnded(it)) + missing.Count < Needed && _absent.FirstOrDefault(it => it.MayRun(Service.List)) is { } lost)
+            WaitsFor = $"{lost.Record.Name}, which is away. If it is gone for good, run 'crux node forget {lost.Record.Name}'";
+        // A missing node may be running an index of a run that is older than the hold.
+        if (missing.Count > 0 && run.StartedUnixMs < _heldSinceUnixMs)
+        {
+            WaitsFor = ServiceFacts.Held;
             return;
         }
         foreach (var slot in failed is null ? missing : [])

@@ -16,6 +16,9 @@ internal sealed record PlacedInstance(NodeId Node, Assignment Assignment, string
 
     public bool IsServing => State == InstanceStates.Serving;
 
+    /// <summary>Whether it serves, or may do so soon: it has neither crashed nor ended.</summary>
+    public bool IsUp => State is not (InstanceStates.Backoff or InstanceStates.Failed or InstanceStates.Exited);
+
     /// <summary>Serving, or finished as its restart policy allows.</summary>
     public bool IsReady => State is InstanceStates.Serving or InstanceStates.Exited;
 }

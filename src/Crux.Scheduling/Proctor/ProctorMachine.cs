@@ -1,297 +1,247 @@
-using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
-using Crux.Khan.Model;
-using Crux.Khan.Planning;
-using Crux.Machines.Registry;
+using Crux.Scheduling.Changes;
 using Crux.Scheduling.Envoys;
-using Crux.Scheduling.Jobs;
+using Crux.Scheduling.Holds;
 using Crux.Scheduling.Leases;
 using Crux.Scheduling.Nodes;
-using Crux.Scheduling.Rollouts;
-using Crux.Scheduling.Services;
-using Crux.Scheduling.Volumes;
 using Crux.Store;
-using Google.Protobuf;
 
 namespace Crux.Scheduling.Proctor;
 
 /// <summary>
-/// Proctor's decisions during one epoch: it takes intent and deans' reports, and gives shares, leases and changes to rollouts. It does no IO.
-/// A new proctor learns the present placement from the deans.
+/// Proctor's decisions during one epoch. Changes of group info and deans' reports mark the services that they touch,
+/// and a step plans only those. It does no IO. A new proctor learns the present placement from the deans.
 /// </summary>
-internal sealed class ProctorMachine(ulong epoch, IntentSnapshot intent, Signatures signatures, Instant began, Func<Instant, long> unixMsOf)
+internal sealed class ProctorMachine
 {
-    /// <summary>How long a node may be away before its instances are placed elsewhere. A restart of its daemon takes less.</summary>
-    public static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
-
-    /// <summary>The same for a node that the flock sees alive: its daemon is probably still starting.</summary>
-    public static readonly TimeSpan MemberGrace = TimeSpan.FromSeconds(30);
-
-    /// <summary>How many instances a rebalance moves at a time.</summary>
-    private const int MaxRebalanceMoves = 4;
-
-    private readonly SortedDictionary<NodeId, NodeRecord> _nodes = [];
-    private readonly LeaseBook _leases = new(epoch == 1 ? began : began + LeaseBook.Expiry);
+    private readonly Signatures _signatures;
+    private readonly Func<Instant, long> _unixMsOf;
+    private readonly NodeBook _book = new();
     private readonly RefusalBook _refusals = new();
     private readonly EnvoyBoard _envoys = new();
-    private readonly Instant _began = began;
-    private Instant _lastArrival = began;
-    private Instant _nextStep = began;
-    private ulong _serial;
-    private ulong _generation;
+    private readonly WritePlanner _writes = new();
+    private readonly HoldBoard _holds;
+    private readonly ShareComposer _shares;
+    private readonly ServiceBoard _services;
+    private Instant _envoysDue = Instant.Never, _nextLoss = Instant.Never;
+    private bool _hasNews = true;
 
-    public ulong Epoch => epoch;
-
-    public IntentSnapshot Intent
+    /// <param name="intent">With this proctor's epoch.</param>
+    /// <param name="unixMsOf">The wall clock at an instant.</param>
+    public ProctorMachine(IntentSnapshot intent, Signatures signatures, Instant began, Func<Instant, long> unixMsOf)
     {
-        get;
-        set => (field, _nextStep) = (value, Instant.Zero);
-    } = intent;
+        Epoch = intent.Epoch;
+        Catalog = new Catalog(intent, signatures);
+        _signatures = signatures;
+        _unixMsOf = unixMsOf;
+        _holds = new HoldBoard(Epoch, began);
+        _shares = new ShareComposer(Epoch);
+        _services = new ServiceBoard(new Assigner(Epoch, _book, _shares), _shares, _envoys);
+        Snapshot = new ProctorSnapshot(Frozen(SituationAt(began)), _services.Outcomes, _services.Table);
+        Follow(intent, touched: null, began);
+    }
 
-    /// <summary>True at first, until the deans have had time to say what they run.</summary>
-    public bool IsHolding { get; private set; } = true;
+    public ulong Epoch { get; }
 
-    public IReadOnlyCollection<NodeRecord> Nodes => _nodes.Values;
+    /// <summary>The versions that follow from the newest intent.</summary>
+    public Catalog Catalog { get; private set; }
 
-    /// <summary>The versions that follow from <see cref="Intent"/>.</summary>
-    public Catalog Catalog => field = ReferenceEquals(field?.Intent, Intent) ? field : new Catalog(Intent, signatures);
+    public IntentSnapshot Intent => Catalog.Intent;
 
-    public RolloutBoard Rollouts { get; } = new(unixMsOf);
+    /// <summary>The state after the last step.</summary>
+    public ProctorSnapshot Snapshot { get; private set; }
 
-    /// <summary>What the last step wants stored; null if nothing.</summary>
-    public InfoTransaction? Transaction { get; private set; }
+    /// <summary>Set once another proctor is known to have followed or preceded this one under its epoch. Then it decides nothing more.</summary>
+    public TermEnd? End { get; private set; }
 
-    public IEnumerable<VolumeState> Volumes => new VolumeBook(Intent, _nodes).Describe();
+    /// <summary>How many times a service has been planned, and how many checks of fit there have been.</summary>
+    public (long Plans, int Trials) Work => (_services.Steps, _services.Requests.Trials);
 
     /// <summary>When <see cref="Step"/> has something to do even if nothing changes.</summary>
-    public Instant NextStep => _nextStep;
+    public Instant NextStep => _hasNews ? Instant.Zero : new[] { _services.Due, _holds.Due, _writes.Due, _envoysDue, _nextLoss }.Min();
 
-    /// <summary>The intent of the last step.</summary>
-    public IntentSnapshot Planned { get; private set; } = new();
-
-    /// <summary>The revision up to which every request has been taken into its rollout and planned.</summary>
-    public long TakenRevision { get; private set; }
-
-    /// <summary>What the last step found for each service.</summary>
-    public IReadOnlyList<ServiceStep> Services { get; private set; } = [];
-
-    /// <summary>Whether the rebalance of <see cref="Planned"/> has nothing left to do.</summary>
-    public bool IsBalanced { get; private set; }
-
-    /// <summary>Takes a dean's report, and returns the ids of the instances that get a lease.</summary>
-    public List<string> Receive(NodeId from, DeanReport report, Instant now)
+    /// <summary>Takes the next change of group info.</summary>
+    public void Take(InfoBatch batch, Instant now)
     {
-        if (!_nodes.TryGetValue(from, out var node))
+        var before = Intent;
+        Catalog = Catalog.After(batch, out var touched);
+        Follow(before, touched, now);
+    }
+
+    /// <summary>Takes all of group info, after changes were missed or the operators have changed.</summary>
+    public void Take(IntentSnapshot intent, Instant now)
+    {
+        var before = Intent;
+        Catalog = new Catalog(intent, _signatures);
+        Follow(before, touched: null, now);
+    }
+
+    /// <param name="isFirst">Whether it is the first report of a stream.</param>
+    public void Receive(NodeId from, DeanReport report, bool isFirst, Instant now)
+    {
+        // A dean that has this epoch from somebody else has obeyed another store.
+        if (report.Epoch > Epoch || (report.Epoch == Epoch && !_shares.HasSentTo(from)))
+            End = new TermEnd(Epoch, Math.Max(report.Epoch, End?.ReportedEpoch ?? 0));
+        var before = _book.Nodes.GetValueOrDefault(from);
+        if (before is { AwaySince: null } && !isFirst && report.SaysTheSameAs(before.Report))
+            return;
+
+        var touched = new SortedSet<string>(StringComparer.Ordinal);
+        _book.Take(from, report, touched);
+        if (before is null)
+            _holds.Meet(report, Intent, now, _unixMsOf(now));
+        if (before is null || !before.Inventory.Equals(report.Inventory))
         {
-            // What it runs stays assigned to it; the next step stops what has been replaced meanwhile.
-            _nodes[from] = node = new NodeRecord(from) { AwaySince = now };
-            _lastArrival = now;
-            foreach (var instance in report.Instances.Where(instance => instance.Assignment is not null))
-                node.Assign(instance.Assignment, instance.Traffic);
+            _services.ReplanAll();
+            _holds.Expected.Review();
         }
-        if (node.Take(report) || node.AwaySince is not null)
-            _nextStep = now;
-        node.IsShareDue |= node.AwaySince is not null;
-        node.AwaySince = null;
-        return _leases.Grant(node, now);
+        if (before is not { AwaySince: null } || isFirst)
+            _shares.MarkConnected(from);
+        if (before is not null && (!before.Report.Fetched.Equals(report.Fetched) || !before.Report.Prepared.Equals(report.Prepared)))
+            touched.UnionWith(_shares.ServicesWithDutiesOn(from));
+        // Only a rollout asks who calls a service.
+        var called = report.Followed.Except(before is { AwaySince: null } ? before.Report.Followed : []);
+        touched.UnionWith(called.Where(name => Catalog.Services.GetValueOrDefault(name)?.Record?.MovesCallers == true));
+        _shares.MarkReported(from);
+        Touch(touched);
+    }
+
+    public void Disconnected(NodeId from, Instant now)
+    {
+        if (_book.Nodes.GetValueOrDefault(from) is not { AwaySince: null })
+            return;
+        var touched = new SortedSet<string>(_shares.ServicesWithDutiesOn(from), StringComparer.Ordinal);
+        _book.MarkAway(from, now, touched);
+        Touch(touched);
     }
 
     public void ChangeEnvoys(Action<EnvoyBoard> change)
     {
         change(_envoys);
-        _nextStep = Instant.Zero;
+        Touch(_envoys.Services);
     }
 
-    public void Disconnected(NodeId from, Instant now)
+    /// <summary>Call it when the store has refused a transaction because it is full.</summary>
+    public void NoteRefusal(InfoTransaction transaction, string problem, Instant now)
     {
-        if (_nodes.TryGetValue(from, out var node))
-            (node.AwaySince, _nextStep) = (node.AwaySince ?? now, now);
+        _writes.NoteRefusal(transaction, problem, now);
+        _hasNews = true;
     }
 
-    /// <summary>Plans if anything has changed, and returns the shares to send.</summary>
+    /// <summary>Plans what has been touched, up to a budget. Null if there is nothing to do, or the term has ended.</summary>
     /// <param name="members">How many nodes the flock sees alive.</param>
-    public List<(NodeId Node, Share Share)> Step(Instant now, int members, Func<NodeId, bool> isAlive)
+    public ProctorStep? Step(Instant now, int members, Func<NodeId, bool> isAlive)
     {
-        if (now < _nextStep)
-            return [];
-        foreach (var lost in _nodes.Values.Where(node => node.AwaySince + (isAlive(node.Id) ? MemberGrace : Grace) <= now).ToList())
-            _nodes.Remove(lost.Id);
-        IsHolding = IsHolding && ShouldHold(now, members);
-        Reconcile(NoteRefusals(now), now);
-        if (IsHolding)
-            return [];
-        _nextStep = _nodes.Values.Select(node => node.AwaySince + Grace ?? Instant.Never).Append(_refusals.NextExpiry(now)).Append(Rollouts.Due).Append(now + _envoys.Wait ?? Instant.Never)
-            .Concat(Services.OfType<JobStep>().Select(job => now + job.Wait ?? Instant.Never)).Min();
-        var (composer, shares) = (new ShareComposer(Catalog, Services), new List<(NodeId, Share)>());
-        foreach (var node in _nodes.Values.Where(node => node.AwaySince is null))
-        {
-            if (composer.Take(node) is not { } share)
-                continue;
-            (share.Epoch, share.Generation) = (epoch, ++_generation);
-            shares.Add((node.Id, share));
-        }
-        return shares;
+        // The number of members ends the start, and no event tells of it.
+        if (End is not null || (now < NextStep && _holds.Restraint != Restraint.Starting && _book.Away.IsEmpty))
+            return null;
+        _hasNews = false;
+        LoseNodes(now, isAlive);
+        UpdateHolds(members, now);
+        if (now >= _envoysDue)
+            _services.Queue.Touch(_envoys.Services);
+
+        var situation = SituationAt(now);
+        _services.Step(situation);
+        var isActing = situation.Restraint != Restraint.Starting;
+        var shares = isActing ? _shares.Compose(situation) : [];
+        var transaction = isActing ? _writes.Next(situation, FindWrites(situation, ConcludeEnvoys(situation))) : null;
+        Snapshot = SnapshotOf(situation, members);
+        return new ProctorStep(Snapshot, shares, transaction);
     }
 
-    /// <summary>The planner's input for <paramref name="wanted"/>, with the nodes and the placement as they are now.</summary>
-    public PlanInput InputFor(IReadOnlyList<ListedService> wanted, Instant now)
+    private static Situation Frozen(Situation situation) => situation with { Book = situation.Book.Copy(), Refusals = situation.Refusals.Copy() };
+
+    private void Touch(IEnumerable<string> services)
     {
-        var digests = wanted.ToDictionary(service => service.Name, service => service.Digest);
-        var isOutdated = Instances().ToLookup(instance => instance.Assignment.Digest != digests.GetValueOrDefault(instance.Assignment.Service));
-        return new PlanInput(
-            [.. wanted.Select(service => IsIdle(service, now) ? service.Statement with { On = null, Min = 0, Max = 0 } : service.Statement).Select(Intent.Hordes.Map.Confine)],
-            [.. _nodes.Values.Select(node => node.ForPlanner(Intent.Drains.ContainsKey(node.Id), Intent.Hordes.Map.AttributesOf(node.Id)))],
-            [.. isOutdated[false].Concat(isOutdated[true]).Select(instance => instance.Slot)])
+        _services.Queue.Touch(services);
+        _hasNews = true;
+    }
+
+    /// <param name="touched">Null for all services.</param>
+    private void Follow(IntentSnapshot before, SortedSet<string>? touched, Instant now)
+    {
+        _hasNews = true;
+        if (Intent.Epoch != Epoch)
+            End ??= new TermEnd(Epoch, 0);
+        _holds.Observe(Intent, now);
+        if (touched is null || Intent.Drains != before.Drains)
         {
-            Outdated = isOutdated[true].DistinctBy(instance => instance.Slot).ExceptBy(isOutdated[false].Select(it => it.Slot), it => it.Slot).ToDictionary(it => it.Slot, it => it.Reserved),
-            Unplanned = [.. isOutdated[true].Where(it => !digests.ContainsKey(it.Slot.Service) && Catalog.Services.GetValueOrDefault(it.Slot.Service) is { Effective: null }).Select(it => (it.Node, it.Reserved))],
-            Refusals = _refusals.Active(now),
-            Bound = new VolumeBook(Intent, _nodes).Bound,
+            _services.ReplanAll();
+            _services.TakeRequests([.. SituationAt(now).Names.Union(_services.Outcomes.Keys)], Catalog);
+            return;
+        }
+        if (Intent.StopOrders != before.StopOrders)
+        {
+            var orders = Intent.StopOrders.Where(it => !ReferenceEquals(it.Value, before.StopOrders.GetValueOrDefault(it.Key)));
+            touched.UnionWith(orders.SelectMany(it => StopOrderSweep.ServicesOf(it.Value, Intent)));
+        }
+        _services.TakeRequests(touched, Catalog);
+    }
+
+    private void LoseNodes(Instant now, Func<NodeId, bool> isAlive)
+    {
+        _nextLoss = Instant.Never;
+        foreach (var node in _book.Away.Select(id => _book.Nodes[id]).ToList())
+        {
+            var lostAt = node.AwaySince!.Value + (isAlive(node.Id) ? Graces.Member : Graces.Lost);
+            if (now < lostAt)
+            {
+                _nextLoss = Instant.Min(_nextLoss, lostAt);
+                continue;
+            }
+            _holds.Expected.Lose(node, now);
+            _book.Remove(node.Id, new HashSet<string>());
+            _services.ReplanAll();
+        }
+    }
+
+    private void UpdateHolds(int members, Instant now)
+    {
+        var restraint = _holds.Restraint;
+        var absent = _holds.Expected.Absent;
+        _holds.Update(Intent, _book, members, now, _unixMsOf(now));
+        if (_holds.Restraint != restraint)
+            _shares.ReviewAll(_book);
+        // Jobs and volumes wait for absent nodes.
+        if (_holds.Restraint != restraint || _holds.Expected.Absent != absent)
+            _services.Queue.Touch(_services.Outcomes.Keys, isRequested: true);
+    }
+
+    private Situation SituationAt(Instant now) => new(Catalog, _book, _refusals, now, _unixMsOf(now))
+    {
+        Absent = _holds.Expected.Absent,
+        Restraint = _holds.Restraint,
+        HeldSinceUnixMs = _holds.HeldSinceUnixMs,
+    };
+
+    private List<InfoWrite> ConcludeEnvoys(Situation situation)
+    {
+        var writes = _envoys.Conclude(Catalog, _book.Runs, _services.Queue.Contains, situation.Now);
+        var due = situation.Now + _envoys.Wait ?? Instant.Never;
+        _envoysDue = situation.Now >= _envoysDue ? due : Instant.Min(_envoysDue, due);
+        return writes;
+    }
+
+    // The most urgent first: a hold protects everything, and a result or a binding may have an instance waiting for it.
+    private IEnumerable<InfoTransaction> FindWrites(Situation situation, List<InfoWrite> ofEnvoys) => _holds.FindWrites(Intent)
+        .Concat(_services.Unstored.SelectMany(outcome => outcome.Writes).Concat(ofEnvoys).Select(write => new InfoTransaction([], [write])))
+        .Concat(_services.Unstored.Select(outcome => outcome.RolloutChange).Append(_services.Rebalancer.Completion).OfType<InfoTransaction>())
+        .Concat(StopOrderSweep.Find(situation, _services));
+
+    private ProctorSnapshot SnapshotOf(Situation situation, int members)
+    {
+        var isPlanned = _services.Queue.Requested.Count == 0;
+        var isTaken = isPlanned && _services.Untaken == 0;
+        return new ProctorSnapshot(Frozen(situation), _services.Outcomes, _services.Table)
+        {
+            PlannedRevision = isPlanned ? Intent.Revision : Snapshot.PlannedRevision,
+            TakenRevision = isTaken ? Intent.Revision : Snapshot.TakenRevision,
+            Hold = _holds.Describe(Intent, situation.Now, situation.NowUnixMs),
+            Awaited = _holds.Expected.Awaited,
+            StoreProblem = _writes.Problem,
+            IsFirstProctor = Snapshot.IsFirstProctor || (Epoch == 1 && _book.Nodes.Count >= members),
         };
     }
-
-    /// <summary>Whether it is a job between two runs, which reserves nothing.</summary>
-    public bool IsIdle(ListedService service, Instant now) => service.IsJob && JobCalendar.CurrentOf(JobCalendar.Advance(service, Intent, unixMsOf(now)).Record) is null;
-
-    /// <summary>All assignments, the newest first.</summary>
-    public IEnumerable<PlacedInstance> Instances() => _nodes.Values
-        .SelectMany(node => node.Instances)
-        .OrderByDescending(instance => (instance.Assignment.Epoch, instance.Assignment.Serial));
-
-    public bool Runs(NodeId node, string service) => _nodes.GetValueOrDefault(node)?.Assigned.Values.Any(assignment => assignment.Service == service) == true;
-
-    public ILookup<string, string> Refusals(Instant now) => _refusals.Active(now).ToLookup(refusal => refusal.Service, refusal => refusal.Reason);
-
-    // A later proctor always waits the grace: the last leader may only be restarting its daemon, and is in no view meanwhile.
-    // In a large flock it also waits for as long as deans keep arriving.
-    private bool ShouldHold(Instant now, int members) => _nodes.Count >= members
-        ? epoch > 1 && now < _began + Grace
-        : now < Instant.Max(_began + (epoch > 1 ? MemberGrace : Grace), _lastArrival + (Grace / 2));
-
-    // Returns the digests that were refused.
-    private HashSet<string> NoteRefusals(Instant now)
-    {
-        var digests = new HashSet<string>();
-        foreach (var node in _nodes.Values)
-        {
-            foreach (var report in node.Report.Instances.Where(report => report.Refusal.Length > 0))
-            {
-                if (!node.Assigned.TryGetValue(report.Status.Id, out var assignment))
-                    continue;
-                node.Unassign(assignment);
-                digests.Add(assignment.Digest);
-                if (EffectiveOf(assignment.Service) is { } service && assignment.Digest == service.Digest)
-                    _refusals.Note(assignment.Service, node.Id, service.Sources.ToRelease(), report.Refusal, now);
-            }
-        }
-        _refusals.Forget(service => EffectiveOf(service)?.Sources.ToRelease(), now);
-        return digests;
-
-        ListedService? EffectiveOf(string service) => Catalog.Services.GetValueOrDefault(service)?.Effective;
-    }
-
-    private void Reconcile(HashSet<string> refused, Instant now)
-    {
-        var instances = Instances().ToLookup(instance => instance.Assignment.Service);
-        var replacing = instances.Sum(service => service.Count() - service.DistinctBy(instance => instance.Assignment.Index).Count());
-        // A rollout keeps its old instances where they are, so a rebalance waits for it.
-        var isRolling = Catalog.Services.Values.Any(service => service.Record?.IsGuarded == true);
-        var moves = Intent.Rebalance == 0 || isRolling ? 0 : Math.Max(0, MaxRebalanceMoves - replacing);
-        var plans = Planner.Plan(InputFor([.. Catalog.Effective], now) with { MaxRebalanceMoves = moves });
-        var volumes = new VolumeBook(Intent, _nodes);
-        var isJob = FactsOf(plans, instances, refused, volumes, now).Select(facts => _envoys.Gate(facts, now)).ToLookup(facts => facts.Service.IsJob);
-        var jobs = isJob[true].Select(facts => new JobStep(facts, unixMsOf(now))).ToList();
-        (Planned, Services) = (Intent, [.. Rollouts.Step(Catalog, isJob[false], next => FindMisfit(next, instances[next.Name], now), IsHolding, now), .. jobs]);
-        TakenRevision = Catalog.Services.Values.Any(service => service.HasRequest) ? TakenRevision : Intent.Revision;
-        IsBalanced = !IsHolding && !isRolling && replacing == 0 && plans.All(plan => plan.Rebalanced == 0);
-        if (IsHolding)
-            return;
-        // The instances of a list that this daemon can't read are left as they are.
-        var unlisted = instances.Where(service => !Catalog.Services.ContainsKey(service.Key)).SelectMany(service => service)
-            .Where(instance => Intent.Lists.GetValueOrDefault(instance.Assignment.List)?.Problem is null);
-        foreach (var stop in Services.SelectMany(service => service.Stops).Concat(unlisted))
-            _nodes[stop.Node].Unassign(stop.Assignment);
-        foreach (var service in Services)
-        {
-            service.Stages.ForEach(it => _nodes[it.Instance.Node].SetTraffic(it.Instance.Assignment, TrafficOf(it.Stage, service.Plan)));
-            service.Starts.ForEach(it => _nodes[it.Slot.Node].Assign(NewAssignment(it.Version, it.Slot.Index), TrafficOf(it.Stage, service.Plan)));
-        }
-        var ofEnvoys = _envoys.Conclude(Catalog, Runs, now);
-        Transaction = Rollouts.Transaction ?? RolloutWrites.Of(Intent,
-        [
-            .. volumes.Writes(),
-            .. ofEnvoys,
-            .. jobs.Where(job => job.Change is not null).Select(job => (IntentKeys.Jobs + job.Service.Name, job.Change.ToByteArray())),
-            .. JobCalendar.FindUnused(Intent).Select(key => (key, default(byte[]))),
-        ]);
-
-        static Traffic TrafficOf(TrafficStage stage, ServicePlan plan) => new() { Stage = (int)stage, Share = stage == TrafficStage.Trial ? 1.0 / (plan.Slots.Count + 1) : 0 };
-    }
-
-    private IEnumerable<ServiceFacts> FactsOf(IReadOnlyList<ServicePlan> plans, ILookup<string, PlacedInstance> instances, HashSet<string> refused, VolumeBook volumes, Instant now)
-    {
-        var wanted = plans.ToDictionary(plan => plan.Service.Name, plan => plan.Wanted);
-        var live = _nodes.Values.SelectMany(node => node.Live).ToLookup(assignment => assignment.Service);
-        var leaving = _nodes.Values.SelectMany(node => node.Leaving.Select(report => (report.Status, node.Id))).ToLookup(it => ServiceNames.ApiOf(it.Status.Instance));
-        var refusals = _refusals.Active(now).ToLookup(refusal => refusal.Service);
-        return
-            from plan in plans
-            let versions = Catalog.Services[plan.Service.Name]
-            select new ServiceFacts(Intent, versions, plan, [.. instances[versions.Name]], _nodes)
-            {
-                Live = live[versions.Name],
-                Volumes = volumes,
-                Leaving = leaving[versions.Name].ToLookup(it => it.Status.Index, it => it.Id),
-                Refusals = refusals[versions.Name].ToDictionary(refusal => refusal.Node, refusal => refusal.Reason),
-                IsPreviousRefused = versions.Previous is { } previous && refused.Contains(previous.Digest),
-                Unmet = FindUnmet(plan.Service, instances, wanted),
-            };
-    }
-
-    // With the other requests, because one list may make room for a service by shrinking another.
-    private string? FindMisfit(ListedService next, IEnumerable<PlacedInstance> instances, Instant now)
-    {
-        // Deans check too, but only after an instance that must stop first has stopped.
-        if (instances.Any() && Catalog.Signatures.CheckService(next) is { } unsigned)
-            return unsigned;
-        var others = Catalog.Services.Values.Where(it => it.Name != next.Name).Select(it => it is { HasRequest: true, Requested.Problem: null } ? it.Requested : it.Effective);
-        var input = InputFor([next, .. others.OfType<ListedService>()], now);
-        return Fit.FindProblem(next, Planner.Plan(input).First(plan => plan.Service.Name == next.Name), input.Nodes, instances);
-    }
-
-    private string? FindUnmet(Service service, ILookup<string, PlacedInstance> instances, Dictionary<string, int> wanted)
-    {
-        foreach (var prerequisite in service.After)
-        {
-            if (Catalog.Services.GetValueOrDefault(prerequisite.Service)?.Requested.IsJob == true)
-            {
-                if (Intent.Jobs.GetValueOrDefault(prerequisite.Service)?.Succeeded == true)
-                    continue;
-                return $"the job {prerequisite.Service} to succeed";
-            }
-            var needed = prerequisite.Needed(wanted.GetValueOrDefault(prerequisite.Service));
-            var ready = instances[prerequisite.Service].Where(instance => instance.IsReady).DistinctBy(instance => instance.Assignment.Index).Count();
-            if (ready < needed)
-                return $"{needed} of {prerequisite.Service} to serve ({(wanted.ContainsKey(prerequisite.Service) ? $"{ready} so far" : "no list runs it")})";
-        }
-        return null;
-    }
-
-    private Assignment NewAssignment(ListedService service, int index) => new()
-    {
-        List = service.List,
-        Service = service.Name,
-        Index = index,
-        Epoch = epoch,
-        Serial = ++_serial,
-        Digest = service.Digest,
-        Restart = Intent.Restarts.GetValueOrDefault(service.Name),
-        Exclusive = service.Statement.Program.IsExclusive,
-        FixedPorts = { service.Statement.Program.FixedPorts },
-        CpuMillis = service.Statement.Program.CpuMillis,
-        MemoryBytes = service.Statement.Program.MemoryBytes,
-        Volumes = { service.Statement.Program.Volumes.Select(volume => volume.Name) },
-        Run = service.IsJob ? Intent.Jobs[service.Name].Runs[0].StartedUnixMs : 0,
-    };
 }

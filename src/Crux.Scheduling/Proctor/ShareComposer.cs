@@ -1,62 +1,136 @@
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
+using Crux.Scheduling.Changes;
 using Crux.Scheduling.Envoys;
+using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
-using Crux.Scheduling.Services;
 
 namespace Crux.Scheduling.Proctor;
 
-/// <summary>Makes the nodes' shares at the end of one step.</summary>
-internal sealed class ShareComposer
+/// <summary>Makes a share for each node whose share may have changed.</summary>
+internal sealed class ShareComposer(ulong epoch)
 {
-    private readonly Catalog _catalog;
-    private readonly List<string> _watched;
-    private readonly ILookup<NodeId, string> _fetched;
+    /// <summary>Signed documents in one share, well below a dean's limit for a message. Further assignments wait until it has accepted these.</summary>
+    private const int MaxDocumentBytes = 2 << 20;
 
-    public ShareComposer(Catalog catalog, IEnumerable<ServiceStep> services)
+    private readonly Dictionary<NodeId, SortedDictionary<string, Duties>> _duties = [];
+
+    /// <summary>What each node was last sent. A node stays here when it is lost.</summary>
+    private readonly Dictionary<NodeId, Duties> _sent = [];
+    private readonly SortedSet<NodeId> _changed = [], _connected = [], _toCompare = [], _withheld = [];
+    private ulong _generation;
+
+    /// <summary>Whether this proctor has ever sent the node a share.</summary>
+    public bool HasSentTo(NodeId node) => _sent.ContainsKey(node);
+
+    /// <summary>The services that have asked something of a node.</summary>
+    public IEnumerable<string> ServicesWithDutiesOn(NodeId node) => _duties.GetValueOrDefault(node)?.Keys.AsEnumerable() ?? [];
+
+    /// <summary>Call it when the node's assignments have changed.</summary>
+    public void MarkChanged(NodeId node) => _changed.Add(node);
+
+    /// <summary>Call it when the node has a new stream, since it may have missed the last share.</summary>
+    public void MarkConnected(NodeId node) => _connected.Add(node);
+
+    /// <summary>Call it when the node has reported something new.</summary>
+    public void MarkReported(NodeId node)
     {
-        var rolling = services.Where(service => catalog.Services[service.Service.Name].Record?.MovesCallers == true).ToList();
-        (_catalog, _watched) = (catalog, [.. rolling.Select(service => service.Service.Name)]);
-        _fetched = rolling.SelectMany(service => service.Plan.Slots.SelectMany(slot => service.Service.Checksums.Select(sum => (slot.Node, Checksum: sum)))).ToLookup(it => it.Node, it => it.Checksum);
+        if (_withheld.Remove(node))
+            _changed.Add(node);
     }
 
-    /// <summary>The node's share without epoch and generation; null if the node has it.</summary>
-    public Share? Take(NodeRecord node)
+    /// <summary>Call it after each step of a service.</summary>
+    public void Take(ServiceOutcome? before, ServiceOutcome after, NodeBook book)
     {
-        var duties = new Duties
+        foreach (var node in (before?.Duties.Keys ?? []).Where(node => !after.Duties.ContainsKey(node)))
         {
-            Traffic = { node.Traffic },
-            EnvoyValues =
-            {
-                node.Assigned.Values.Select(assignment => assignment.Service).Distinct()
-                    .SelectMany(service => _catalog.Intent.Envoys.GetValueOrDefault(service)?.Values.Select(it => (EnvoyValues.KeyOf(service, it.Key), it.Value)) ?? []).ToDictionary(),
-            },
-            Watch = { _watched },
-            Fetch = { Checksums(_fetched[node.Id]) },
-            Keep = { Checksums(node.Assigned.Values.SelectMany(VersionsOf).SelectMany(service => service.Checksums)) },
-            FilesDigests = { node.Assigned.Values.SelectMany(VersionsOf).Where(service => service.FilesDigest.Length > 0).DistinctBy(service => service.Digest).ToDictionary(service => service.Digest, service => service.FilesDigest) },
-        };
-        if (!node.IsShareDue && duties.Equals(node.SentDuties))
-            return null;
-        (node.IsShareDue, node.SentDuties) = (false, duties);
-        var unaccepted = node.Assigned.Where(it => node.Reported.GetValueOrDefault(it.Key) is not { Assignment: not null } || duties.FilesDigests.ContainsKey(it.Value.Digest))
-            .SelectMany(it => VersionsOf(it.Value).Where(service => service.Digest == it.Value.Digest)).DistinctBy(service => service.Digest).ToList();
-        return new Share
+            _duties[node].Remove(after.Name);
+            _toCompare.Add(node);
+        }
+        foreach (var (node, duties) in after.Duties.Where(it => !it.Value.Equals(before?.Duties.GetValueOrDefault(it.Key))))
         {
-            Assignments = { node.Assigned.Values },
-            Lists = { unaccepted.Select(service => service.Sources.List).DistinctBy(list => list?.Hash).Select(Document.BytesOf) },
-            Supplements =
-            {
-                from service in unaccepted
-                where (service.Sources.Artifact ?? service.Sources.Manifest) is not null
-                select new Supplement { Service = service.Name, Artifact = Document.BytesOf(service.Sources.Artifact), Manifest = Document.BytesOf(service.Sources.Manifest) },
-            },
-            Duties = duties,
-            Hordes = { _catalog.Intent.Hordes.ProofFor(node.Id, unaccepted.Select(service => service.Horde).Distinct()) },
-        };
+            _duties.TryAdd(node, new(StringComparer.Ordinal));
+            _duties[node][after.Name] = duties;
+            _toCompare.Add(node);
+        }
+        // Every change of the intent that concerns the service makes new versions, the values of its envoy included.
+        if (!ReferenceEquals(before?.Versions, after.Versions))
+            _toCompare.UnionWith(book.RecordsOf(after.Name).Select(record => record.Node));
+    }
+
+    /// <summary>Has every node sent its share again.</summary>
+    public void ReviewAll(NodeBook book) => _connected.UnionWith(book.Nodes.Keys);
+
+    public List<(NodeId Node, Share Share)> Compose(Situation situation)
+    {
+        // The files and the values of a store in doubt may be older than those that a node has, so it keeps its share if it can.
+        var due = situation.Restraint == Restraint.StoreInDoubt ? _changed : _changed.Union(_connected).Union(_toCompare);
+        var shares = new List<(NodeId, Share)>();
+        foreach (var node in due.Select(situation.Book.Nodes.GetValueOrDefault).OfType<NodeRecord>().Where(node => node.AwaySince is null))
+        {
+            var duties = DutiesOf(node, situation);
+            if (!_changed.Contains(node.Id) && !_connected.Contains(node.Id) && duties.Equals(_sent.GetValueOrDefault(node.Id)))
+                continue;
+            _sent[node.Id] = duties;
+            shares.Add((node.Id, ShareOf(node, duties, situation.Catalog)));
+        }
+        _changed.Clear();
+        _connected.Clear();
+        _toCompare.Clear();
+        return shares;
     }
 
     private static IEnumerable<string> Checksums(IEnumerable<string> all) => all.Where(sum => sum.Length > 0).Distinct().Order(StringComparer.Ordinal);
 
-    private IEnumerable<ListedService> VersionsOf(Assignment assignment) => _catalog.Services.GetValueOrDefault(assignment.Service)?.Runnable ?? [];
+    private static IEnumerable<ListedService> VersionsOf(string service, Catalog catalog) =>
+        catalog.Services.GetValueOrDefault(service)?.Runnable ?? [];
+
+    // The version whose documents the dean needs for an instance; null if it needs none.
+    private static ListedService? FindNeeded(InstanceRecord instance, Duties duties, Catalog catalog)
+    {
+        var digest = instance.Assignment!.Digest;
+        var hasFiles = !duties.FilesDigests.TryGetValue(digest, out var files) || files == instance.Report?.Status.FilesDigest;
+        var isAccepted = instance.Report?.Assignment is not null;
+        return isAccepted && hasFiles ? null : VersionsOf(instance.Service, catalog).FirstOrDefault(version => version.Digest == digest);
+    }
+
+    private Duties DutiesOf(NodeRecord node, Situation situation)
+    {
+        var services = node.Assigned.Select(instance => instance.Service).Distinct().ToList();
+        var versions = services.SelectMany(service => VersionsOf(service, situation.Catalog)).ToList();
+        var asked = _duties.GetValueOrDefault(node.Id)?.Values.AsEnumerable() ?? [];
+        var duties = new Duties
+        {
+            Traffic = { node.Assigned.Where(instance => instance.Traffic is not null).ToDictionary(it => it.Id, it => it.Traffic) },
+            Watch = { asked.SelectMany(it => it.Watch) },
+            Fetch = { Checksums(asked.SelectMany(it => it.Fetch)) },
+            Prepare = { asked.SelectMany(it => it.Prepare).ToDictionary() },
+            Keep = { Checksums(versions.SelectMany(version => version.Checksums)) },
+        };
+        foreach (var service in services)
+        {
+            foreach (var (key, value) in situation.Intent.Envoys.GetValueOrDefault(service)?.Values ?? [])
+                duties.EnvoyValues[EnvoyValues.KeyOf(service, key)] = value;
+        }
+        foreach (var version in versions.Where(it => it.FilesDigest.Length > 0 && situation.Restraint != Restraint.StoreInDoubt))
+            duties.FilesDigests.TryAdd(version.Digest, version.FilesDigest);
+        return duties;
+    }
+
+    private Share ShareOf(NodeRecord node, Duties duties, Catalog catalog)
+    {
+        var share = new Share { Epoch = epoch, Generation = ++_generation, StoreId = catalog.Intent.Proctor?.StoreId ?? 0, Duties = duties };
+        var documents = new ShareDocuments(MaxDocumentBytes);
+        // The oldest first, so that a later share never leaves out what an earlier one had.
+        foreach (var instance in node.Assigned.OrderBy(it => (it.Assignment!.Epoch, it.Assignment.Serial)))
+        {
+            var fits = FindNeeded(instance, duties, catalog) is not { } needed || documents.TryAdd(needed);
+            if (fits || instance.Report?.Assignment is not null)
+                share.Assignments.Add(instance.Assignment);
+            if (!fits)
+                _withheld.Add(node.Id);
+        }
+        documents.AddTo(share, catalog.Intent.Hordes, node.Id);
+        return share;
+    }
 }

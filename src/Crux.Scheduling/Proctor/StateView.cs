@@ -1,81 +1,119 @@
 using Crux.Intent;
-using Crux.Khan.Planning;
+using Crux.Intent.Snapshots;
 using Crux.Picket;
-using Crux.Scheduling.Jobs;
+using Crux.Scheduling.Changes;
+using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
-using Crux.Scheduling.Services;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Proctor;
 
-/// <summary>Describes proctor's state for <c>crux ps</c>, <c>crux why</c> and the commands that wait.</summary>
+/// <summary>Describes a snapshot for <c>crux ps</c>, <c>crux why</c> and the commands that wait.</summary>
 internal static class StateView
 {
-    public static PlacementState Of(ProctorMachine machine, StateRequest request, Instant now)
+    public static PlacementState Of(ProctorSnapshot snapshot, StateRequest request)
     {
-        var services = machine.Services.ToDictionary(service => service.Service.Name);
-        var refusals = machine.Refusals(now);
-        var connected = machine.Nodes.Where(node => node.AwaySince is null).Select(node => node.Id).ToHashSet();
+        var situation = snapshot.Situation;
+        var outcomes = Candidates(snapshot, request).Where(outcome => Matches(outcome, request)).ToList();
+        var awaited = snapshot.Awaited.Select(it => it.Node).ToHashSet();
         return new PlacementState
         {
-            Revision = machine.TakenRevision,
-            Holding = machine.IsHolding ? "Proctor has just started on a new leader, and waits a few seconds for the nodes to report what they run."
-                : machine.Catalog.Signatures.Hordes.FindProblem(request.Horde) is { } problem ? $"Nothing is started or moved, because {problem}." : "",
-            Nodes = (uint)machine.Nodes.Count,
-            Volumes = { request.IncludeVolumes ? machine.Volumes : [] },
-            Rebalancing = machine.Planned.Rebalance != 0,
-            Drains = { machine.Planned.Drains.Select(it => new DrainState { NodeId = ByteString.CopyFrom(it.Key.ToArray()), Node = it.Value, Connected = connected.Contains(it.Key) }) },
-            Services =
-            {
-                from service in machine.Services
-                where request.Service.Length == 0 || request.Service == service.Service.Name || request.Service == service.Service.Instance
-                where ServiceNames.IsIn(request.Horde, service.Service.Name)
-                where request.List.Length == 0 || request.List == service.Service.List
-                orderby service.Service.Name
-                select Describe(machine, service, refusals[service.Service.Name].FirstOrDefault() ?? "", withHistory: request.Service.Length > 0),
-            },
-            Instances = { machine.Nodes.SelectMany(node => InstancesOn(node, services)).Where(instance => InstanceStates.Matches(request, instance)) },
+            // A request that can't be stored must not keep those waiting who ask about other services.
+            Revision = outcomes.Exists(outcome => outcome.HasRequest) ? snapshot.TakenRevision : snapshot.PlannedRevision,
+            Holding = HoldingOf(situation, request.Horde),
+            Hold = snapshot.Hold?.Clone(),
+            StoreProblem = snapshot.StoreProblem,
+            Nodes = (uint)situation.Book.Nodes.Count,
+            Absent = { situation.Absent.Select(it => Describe(it, awaited.Contains(it.Node), request.List)) },
+            Volumes = { request.IncludeVolumes ? situation.Names.SelectMany(name => situation.VolumesOf(name).Describe()) : [] },
+            Rebalancing = situation.Intent.Rebalance != 0,
+            Drains = { situation.Intent.Drains.Select(it => DescribeDrain(it.Key, it.Value, situation.Book)) },
+            Services = { outcomes.Where(it => it.Plan is not null).Select(it => Describe(it, situation.Intent, request.Service.Length > 0)) },
+            Instances = { RecordsFor(situation.Book, request).Select(it => Describe(it, snapshot)).Where(it => InstanceStates.Matches(request, it)) },
         };
     }
 
-    public static IEnumerable<RuleEffect> RulesOf(ServicePlan plan) => plan.Rules.Select(rule => new RuleEffect { Rule = rule.Rule, Removed = rule.Removed });
-
-    private static ServiceState Describe(ProctorMachine machine, ServiceStep service, string refusal, bool withHistory) => new()
+    private static string HoldingOf(Situation situation, string horde)
     {
-        Name = service.Service.Name,
-        List = service.Service.List,
-        Instance = service.Service.Instance,
-        Statement = service.Plan.Service.Lines[0].TrimEnd(' ', '{'),
-        Wanted = service.Plan.Wanted,
-        Unplaced = service.Plan.Unplaced,
-        Ready = service.Ready,
-        Rules = { RulesOf(service.Plan) },
-        WaitsFor = service.WaitsFor,
-        Refusal = refusal,
-        EnvoyValues = { machine.Planned.Envoys.GetValueOrDefault(service.Service.Name)?.Values ?? [] },
-        Job = (service as JobStep)?.State,
-        RefusedChange = RecordOf(machine, service)?.Refusal ?? "",
-        Rollout = machine.Rollouts.StateOf(service.Service.Name) is { } rollout ? new RolloutState(rollout) { History = { withHistory ? RecordOf(machine, service)!.History : [] } } : null,
+        if (situation.Restraint == Restraint.Starting)
+            return "Proctor has just started on a new leader, and waits a few seconds for the nodes to report what they run.";
+        return situation.Catalog.Signatures.Hordes.FindProblem(horde) is { } problem ? $"Nothing is started or moved, because {problem}." : "";
+    }
+
+    private static IEnumerable<ServiceOutcome> Candidates(ProctorSnapshot snapshot, StateRequest request) => request switch
+    {
+        { OnlySummary: true } => [],
+        { Service: "" } => snapshot.Outcomes.Values,
+        _ => NamesOf(request).Select(snapshot.Outcomes.GetValueOrDefault).OfType<ServiceOutcome>(),
     };
 
-    private static RolloutRecord? RecordOf(ProctorMachine machine, ServiceStep service) => machine.Planned.Rollouts.GetValueOrDefault(service.Service.Name)?.Record;
+    // The request may name an instance.
+    private static IEnumerable<string> NamesOf(StateRequest request) => new[] { request.Service, ServiceNames.ApiOf(request.Service) }.Distinct();
 
-    private static IEnumerable<InstanceState> InstancesOn(NodeRecord node, Dictionary<string, ServiceStep> services)
+    private static bool Matches(ServiceOutcome outcome, StateRequest request) =>
+        (outcome.Versions?.Effective ?? outcome.Versions?.Requested) is { } service
+        && (request.Service.Length == 0 || request.Service == service.Name || request.Service == service.Instance)
+        && ServiceNames.IsIn(request.Horde, service.Name)
+        && (request.List.Length == 0 || request.List == service.List || request.List == outcome.Versions!.Listed.List);
+
+    private static IEnumerable<InstanceRecord> RecordsFor(NodeBook book, StateRequest request)
     {
-        var unreported = node.Assigned.Where(it => !node.Reported.ContainsKey(it.Key)).Select(it => new InstanceReport
+        // The instances of the nodes' own lists have the empty name.
+        var records = request.OnlySummary ? []
+            : request.Service.Length == 0 ? book.Nodes.Values.SelectMany(node => node.Instances.Values)
+            : NamesOf(request).Append("").SelectMany(book.RecordsOf);
+        return records.Where(record => record.Report is null or { Refusal: "" } or { Local: true });
+    }
+
+    private static ByteString BytesOf(NodeId node) => ByteString.CopyFrom(node.ToArray());
+
+    private static DrainState DescribeDrain(NodeId node, string name, NodeBook book) =>
+        new() { NodeId = BytesOf(node), Node = name, Connected = book.Nodes.GetValueOrDefault(node) is { AwaySince: null } };
+
+    private static AbsentNode Describe(Absence absence, bool isAwaited, string list) =>
+        new() { NodeId = BytesOf(absence.Node), Node = absence.Record.Name, Awaited = isAwaited, MayRunList = list.Length > 0 && absence.MayRun(list) };
+
+    private static ServiceState Describe(ServiceOutcome outcome, IntentSnapshot intent, bool withHistory)
+    {
+        var service = outcome.Versions!.Effective!;
+        var plan = outcome.Plan!;
+        var record = outcome.Versions.Record;
+        return new()
         {
-            Assignment = it.Value,
-            Status = new InstanceStatus { Id = it.Key, Index = it.Value.Index, Instance = services.GetValueOrDefault(it.Value.Service)?.Service.Instance ?? it.Value.Service },
-        });
-        foreach (var report in node.Report.Instances.Where(report => report.Refusal.Length == 0 || report.Local).Concat(unreported))
+            Name = service.Name,
+            List = service.List,
+            Instance = service.Instance,
+            Statement = plan.Service.Lines[0].TrimEnd(' ', '{'),
+            Wanted = plan.Wanted,
+            Unplaced = plan.Unplaced,
+            Ready = outcome.Ready,
+            Rules = { plan.Rules.Select(rule => new RuleEffect { Rule = rule.Rule, Removed = rule.Removed }) },
+            WaitsFor = outcome.WaitsFor,
+            Refusal = outcome.Refusal,
+            NeedsSignature = outcome.NeedsSignature,
+            EnvoyValues = { intent.Envoys.GetValueOrDefault(service.Name)?.Values ?? [] },
+            Job = outcome.Job,
+            RefusedChange = record?.Refusal ?? "",
+            Rollout = outcome.Rollout is { } rollout ? new RolloutState(rollout) { History = { withHistory ? record!.History : [] } } : null,
+        };
+    }
+
+    private static InstanceState Describe(InstanceRecord record, ProctorSnapshot snapshot)
+    {
+        var node = snapshot.Situation.Book.Nodes[record.Node];
+        var outcome = snapshot.Outcomes.GetValueOrDefault(record.Service);
+        var service = outcome?.Versions?.Effective;
+        var report = record.Report ?? new InstanceReport
         {
-            var instance = InstanceStates.Describe(node.Id, node.Inventory, report);
-            if (node.AwaySince is not null && instance.State != InstanceStates.Stopped)
-                instance.State = InstanceStates.Unknown;
-            var service = report.Local ? null : services.GetValueOrDefault(instance.Name);
-            instance.List = service?.Service.List ?? node.Origins.GetValueOrDefault(report.Status.Id)?.List ?? instance.List;
-            instance.Outdated = !report.Local && (!node.Assigned.ContainsKey(report.Status.Id) || service?.Outdated.Contains(report.Status.Id) == true);
-            yield return instance;
-        }
+            Assignment = record.Assignment,
+            Status = new InstanceStatus { Id = record.Id, Index = record.Assignment!.Index, Instance = service?.Instance ?? record.Service },
+        };
+        var instance = InstanceStates.Describe(node.Id, node.Inventory, report);
+        if (node.AwaySince is not null && instance.State != InstanceStates.Stopped)
+            instance.State = InstanceStates.Unknown;
+        instance.List = service?.List ?? record.Origin?.List ?? instance.List;
+        instance.Outdated = !report.Local && (record.Assignment is null || outcome?.Outdated.Contains(record.Id) == true);
+        instance.OutOfPlace = outcome?.OutOfPlace.GetValueOrDefault(record.Id) ?? "";
+        return instance;
     }
 }

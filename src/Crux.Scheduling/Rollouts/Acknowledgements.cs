@@ -21,7 +21,7 @@ internal sealed class Acknowledgements
 
     public void Update(ServiceFacts facts, Instant now)
     {
-        _reeves = [.. facts.Nodes.Values.Where(node => node.AwaySince is null)
+        _reeves = [.. facts.Witnesses
             .Select(node => (Node: node, View: node.Report.Views.FirstOrDefault(view => view.Service == facts.Service.Name))).Where(it => it.View is not { Followed: false })];
         _haveAllAnswered = _reeves.TrueForAll(it => it.View is not null);
         _active = _reeves.SelectMany(it => it.View?.Active.Distinct() ?? []).CountBy(hash => hash).ToDictionary();

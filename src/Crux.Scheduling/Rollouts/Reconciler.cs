@@ -36,18 +36,26 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         }
         foreach (var slot in missing.OrderBy(slot => facts.At(slot.Index).Any(instance => instance.IsServing)))
             Fill(slot);
+        var misplaced = Plan.Misplaced.ToDictionary(it => it.Slot.Index);
         foreach (var index in facts.Instances.Select(instance => instance.Assignment.Index).Except(Plan.Slots.Select(slot => slot.Index)).Order())
-        {
-            // An instance whose replacement has no node keeps serving.
-            var isCounted = Plan.Service.On is null;
-            var kept = Plan.Unplaced > 0 && (!isCounted || index < Plan.Wanted)
-                ? facts.At(index).Where(instance => !facts.IsNew(instance) || (isCounted && facts.IsDraining(instance.Node))).MinBy(instance => instance.Stage)
-                : null;
-            var isHeld = kept is null && facts.Envoy?.PermitsStop(index) == false;
-            Retire(facts.At(index), instance => isHeld || instance == kept);
-        }
+            RetireUnplanned(index, misplaced.GetValueOrDefault(index));
+        Stops.AddRange(facts.Instances.Where(facts.Volumes.IsOnOrphan).Except(Stops).ToList());
         if (facts.Envoy is { IsAwaited: true } envoy)
             WaitsFor = envoy.WaitsFor;
+    }
+
+    // An index that has instances and no slot. Without a misplacement, a lower fixed count has given it up.
+    private void RetireUnplanned(int index, Misplacement? misplacement)
+    {
+        var best = facts.At(index).Where(it => !facts.Volumes.IsOnOrphan(it)).MinBy(it => (it.Stage, !it.IsServing));
+        var kept = misplacement is not null && best is not null && !StopRules.Permits(facts, misplacement, best) ? best : null;
+        var isHeld = kept is null && facts.Envoy?.PermitsStop(index) == false;
+        Retire(facts.At(index), instance => isHeld || instance == kept);
+        if (kept is null)
+            return;
+        OutOfPlace[kept.Assignment.Id] = misplacement!.Reason;
+        if (facts.IsCurrent(kept) && !facts.IsDraining(kept.Node))
+            Outdated.Remove(kept.Assignment.Id);
     }
 
     private void Promote(Slot slot, PlacedInstance current)
@@ -67,11 +75,16 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
     {
         var old = facts.At(slot.Index).ToList();
         var inTheWay = old.FindAll(instance => Conflicts(instance, slot));
-        var obstacle = facts.FindObstacle(slot);
-        if (wave is not null && inTheWay.Exists(instance => instance.IsServing) && !facts.Holds(slot.Node))
-            obstacle ??= $"{facts.Nodes[slot.Node].Inventory.Name} to fetch its files. {facts.FetchResult(slot.Node)}".TrimEnd();
+        var obstacle = facts.IsHeld ? ServiceFacts.Held : facts.FindObstacle(slot);
         if (!_changesExclusive && old.Exists(instance => instance.IsServing) && _unavailable >= (wave?.Size ?? UpdatePolicy.Quarter.SizeOf(Plan.Wanted)))
             obstacle ??= "its other instances to serve, before more are replaced";
+        // Never stop what can't start again. The node is asked last, so that its answer is fresh.
+        if (obstacle is null && old.Exists(instance => MustStopFirst(instance, slot)))
+        {
+            Prepares.Add(slot.Node);
+            obstacle = facts.FindUnready(slot.Node);
+            _unavailable += obstacle is null ? 0 : 1;
+        }
         if (obstacle is null && facts.Envoy?.Permits(slot.Index) == false)
             obstacle = facts.Envoy.WaitsFor;
         if (obstacle is not null)
@@ -93,7 +106,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
     {
         var old = facts.At(slot.Index).Where(instance => !facts.IsNew(instance) && !IsSpare(instance)).ToList();
         var kept = old.Where(instance => !facts.IsDraining(instance.Node)).MaxBy(instance => (instance.IsReady, instance.Node == slot.Node));
-        if (kept is null && facts.Envoy?.Permits(slot.Index) == false)
+        if (kept is null && (facts.IsHeld || facts.Envoy?.Permits(slot.Index) == false))
             return;
         Retire(facts.At(slot.Index), instance => instance == kept || (kept is not { IsReady: true } && old.Contains(instance)));
         if (kept is null && fallback is { Statement.Program.IsExclusive: false } && !Plan.Service.Program.IsExclusive && facts.At(slot.Index).Where(facts.IsNew).All(CanStop)
@@ -104,6 +117,11 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
     // An instance that never passed its trial, or has been replaced, and that no caller depends on.
     private bool IsSpare(PlacedInstance old) => old.Stage != TrafficStage.Active
         && (facts.At(old.Assignment.Index).Any(other => other is { Stage: TrafficStage.Active, IsServing: true }) || (!old.IsServing && old.Stage != TrafficStage.Retiring));
+
+    // One that has not started, or has ended for good, loses nothing by stopping.
+    private bool MustStopFirst(PlacedInstance old, Slot replacement) =>
+        old.State is not (InstanceStates.Pending or InstanceStates.Failed or InstanceStates.Exited)
+        && (_changesExclusive || Conflicts(old, replacement) || (wave is null && !old.IsServing));
 
     private bool CanOverlap(PlacedInstance old, Slot replacement) => (wave is null ? old.IsServing : !IsSpare(old)) && !Conflicts(old, replacement);
 

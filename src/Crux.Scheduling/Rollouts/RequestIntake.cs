@@ -6,7 +6,7 @@ using Crux.Scheduling.Nodes;
 namespace Crux.Scheduling.Rollouts;
 
 /// <summary>Takes a changed list, update or manifest into a service's record: it begins a rollout, changes the placement alone, or is refused.</summary>
-/// <param name="findMisfit">Why the nodes can't run a version in place of the present one; null if they can.</param>
+/// <param name="findMisfit">Why a version must not take the place of the present one; null if it may.</param>
 internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?> findMisfit, long nowUnixMs)
 {
     /// <summary>Older rollouts are forgotten.</summary>
@@ -22,7 +22,7 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
         (record.Requested, record.Overruled) = (release, before.Overruled && cause == "manifest");
         // A manifest also applies to the version that stayed when the requested one was reverted or refused.
         if (cause == "manifest" && (record.Overruled || (before.Refusal.Length > 0 && FindProblem(versions, next) is not null))
-            && WithManifest(before.Effective, release.Manifest) is { } stayed && catalog.Resolve(next.Name, stayed) is { } changed)
+            && WithManifest(before.Effective, release.Manifest) is { } stayed && catalog.Resolve(versions, stayed) is { } changed)
         {
             (next, release, record.Overruled) = (changed, stayed, true);
         }
@@ -49,7 +49,7 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
             record.Previous.Placement = release.Placement ?? release;
     }
 
-    private string? FindProblem(ServiceVersions versions, ListedService next) => next.Problem ?? (next.Digest == versions.Effective?.Digest ? null : findMisfit(next));
+    private string? FindProblem(ServiceVersions versions, ListedService next) => next.Problem ?? findMisfit(next);
 
     private void Begin(RolloutRecord record, ServiceVersions versions, IReadOnlyList<PlacedInstance> instances, Release release, ListedService next, string cause)
     {

@@ -2,6 +2,7 @@ using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Machines.Registry;
 using Crux.Picket;
+using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Services;
 
@@ -50,7 +51,7 @@ internal sealed class RolloutTracker
     }
 
     /// <summary>Looks at the step's result, and returns the record as it should be now.</summary>
-    /// <param name="isHolding">Whether proctor still waits for the deans, so that no time counts.</param>
+    /// <param name="isHolding">Whether proctor holds back, so that no time counts.</param>
     public RolloutRecord Conclude(ServiceFacts facts, RolloutRecord record, Wave? wave, Reconciler step, bool isHolding, Instant now, long nowUnixMs)
     {
         var next = record.Clone();
@@ -88,7 +89,7 @@ internal sealed class RolloutTracker
         State.Rungs.AddRange(ladder.Rungs);
         State.UnknownNodes.AddRange(RolloutHosts.Unreachable(record, facts).Select(host => host.Name));
         State.WaitsFor = record.Paused ? $"paused until 'crux update resume {facts.Service.Name}'"
-            : passesAt == Instant.Never ? (_failure ?? fault)?.Reason ?? FindDelay(facts)
+            : passesAt == Instant.Never ? (_failure ?? fault)?.Reason ?? FindDelay(facts, step)
             : needsPromotion ? $"the canary serves until 'crux update promote {facts.Service.Name}'"
             : $"wave {record.Wave + 1} is on trial for {Math.Max(1, Math.Ceiling((passesAt - now).TotalSeconds))} s more";
         return next;
@@ -110,8 +111,12 @@ internal sealed class RolloutTracker
         return facts.Plan.Unplaced > 0 ? new RolloutFailure($"no node can take {facts.Plan.Unplaced} of its instances") : null;
     }
 
-    private string FindDelay(ServiceFacts facts)
+    private string FindDelay(ServiceFacts facts, Reconciler step)
     {
+        if (facts.Restraint is Restraint.NodesMissing or Restraint.StoreInDoubt)
+            return $"it waits for {ServiceFacts.Held}";
+        if (facts.Instances.FirstOrDefault(it => !facts.IsNew(it) && step.OutOfPlace.ContainsKey(it.Assignment.Id)) is { } stray)
+            return facts.Blame(stray, "is out of place, and stays until the list is applied with --allow-stop").Reason;
         if (facts.Envoy is { IsAwaited: true } envoy)
             return $"it waits for {envoy.WaitsFor.TrimEnd('.')}";
         if (facts.Instances.FirstOrDefault(it => it.State == InstanceStates.Unknown) is { } away)

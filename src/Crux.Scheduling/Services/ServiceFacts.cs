@@ -2,6 +2,7 @@ using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
+using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Volumes;
 
@@ -11,7 +12,11 @@ namespace Crux.Scheduling.Services;
 /// <param name="Instances">Its assignments, the newest first.</param>
 internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versions, ServicePlan Plan, IReadOnlyList<PlacedInstance> Instances, IReadOnlyDictionary<NodeId, NodeRecord> Nodes)
 {
+    /// <summary>What a change waits for during a hold.</summary>
+    public const string Held = "the hold to end (see 'crux hold')";
+
     private readonly ILookup<int, PlacedInstance> _byIndex = Instances.ToLookup(instance => instance.Assignment.Index);
+    private readonly bool _isUp = Instances.Any(instance => instance.IsUp);
 
     /// <summary>Its assignments that may have a process, those that are being stopped included.</summary>
     public required IEnumerable<Assignment> Live { get; init; }
@@ -23,6 +28,16 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
     public required Dictionary<NodeId, string> Refusals { get; init; }
 
     public required VolumeBook Volumes { get; init; }
+
+    public required Signatures Signatures { get; init; }
+
+    /// <summary>During a rollout, the connected nodes that run the service or have a client of it.</summary>
+    public IReadOnlyList<NodeRecord> Witnesses { get; init; } = [];
+
+    public Restraint Restraint { get; init; }
+
+    /// <summary>Whether a hold keeps it from getting new instances. A service of which nothing is up is started all the same.</summary>
+    public bool IsHeld => Restraint is Restraint.NodesMissing or Restraint.StoreInDoubt && _isUp;
 
     /// <summary>Null for a service without an envoy.</summary>
     public EnvoyGate? Envoy { get; init; }
@@ -46,11 +61,32 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
 
     /// <summary>The instance that is all that a slot asks for; null if there is none.</summary>
     public PlacedInstance? Newcomer(Slot slot) =>
-        At(slot.Index).FirstOrDefault(instance => instance.Node == slot.Node && IsNew(instance) && instance.Assignment.Restart >= Intent.Restarts.GetValueOrDefault(Service.Name)
-            && instance.Report is not { Status.Stale: true });
+        At(slot.Index).FirstOrDefault(instance => instance.Node == slot.Node && IsCurrent(instance) && instance.Report is not { Status.Stale: true });
+
+    /// <summary>Whether no update and no restart has asked to replace an instance.</summary>
+    public bool IsCurrent(PlacedInstance instance) =>
+        IsNew(instance) && instance.Assignment.Restart >= Intent.Restarts.GetValueOrDefault(Service.Name);
 
     /// <summary>What a new instance must wait for; null if nothing. It claims the instance's volumes.</summary>
     public string? FindObstacle(Slot slot) => Unmet ?? (Refusals.TryGetValue(slot.Node, out var reason) ? $"a node that refused it: {reason}" : Volumes.Claim(slot, Service));
+
+    /// <summary>Why a new instance might not start on a node after an old one has stopped; null if the node is ready.</summary>
+    public string? FindUnready(NodeId node)
+    {
+        var name = Nodes[node].Inventory.Name;
+        if (Signatures.CheckService(Service) is { } unsigned)
+            return $"a valid signature, because {unsigned}";
+        if (Nodes[node].AwaySince is not null)
+            return $"{name}, which is away";
+        if (!Holds(node))
+            return $"{name} to fetch its files. {FetchResult(node)}".TrimEnd();
+        // A dean of release 0.2.0 can't be asked.
+        var isPrepared = Nodes[node].Report.Level == 0 || Nodes[node].Report.Prepared.GetValueOrDefault(PrepareKeyOf(Service)) == "";
+        return isPrepared ? null : $"{name} to confirm that it can start it";
+    }
+
+    /// <summary>The key of a version in <see cref="Duties.Prepare"/>.</summary>
+    public static string PrepareKeyOf(ListedService service) => $"{service.Name}/{service.Digest}";
 
     /// <summary>Whether a node has said that it has the program's files.</summary>
     public bool Holds(NodeId node) => Nodes[node].AwaySince is null && FetchResult(node) == "";

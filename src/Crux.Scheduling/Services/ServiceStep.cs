@@ -21,6 +21,12 @@ internal abstract class ServiceStep
     /// <summary>The ids of the instances that stay only until they are replaced.</summary>
     public HashSet<string> Outdated { get; } = [];
 
+    /// <summary>By id, the instances that stay although the plan has no place for them, each with the rule against it.</summary>
+    public SortedDictionary<string, string> OutOfPlace { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The nodes that must confirm that they can start the service, before an instance stops.</summary>
+    public SortedSet<NodeId> Prepares { get; } = [];
+
     /// <summary>Instances that match the plan and are ready.</summary>
     public int Ready { get; protected set; }
 

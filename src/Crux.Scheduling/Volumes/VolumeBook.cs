@@ -3,95 +3,169 @@ using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Planning;
 using Crux.Picket;
+using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
+using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Volumes;
 
-/// <summary>Which node each volume is bound to, at one step of proctor. An instance starts only after its binding is stored, so no later proctor gives it an empty volume elsewhere.</summary>
+/// <summary>
+/// Which node each volume of one service is bound to, at one step of proctor.
+/// An instance starts only after its binding is stored, so no later proctor gives it an empty volume elsewhere.
+/// </summary>
 internal sealed class VolumeBook
 {
     private const uint Version = 1;
 
-    private readonly IReadOnlyDictionary<NodeId, NodeRecord> _nodes;
+    private readonly string _service;
+    private readonly IntentSnapshot _intent;
+    private readonly NodeBook _book;
+    private readonly IReadOnlyList<Absence> _absent;
     private readonly Dictionary<VolumeId, VolumeBinding> _bindings = [];
-    private readonly Dictionary<(VolumeId Id, NodeId Node), string> _reported = [];
-    private readonly Dictionary<(string Service, int Index), (NodeId Node, string Rule)> _homes = [];
+    private readonly Dictionary<(VolumeId Id, NodeId Node), string> _paths = [];
+    private readonly ILookup<VolumeId, NodeId> _copies;
+    private readonly Dictionary<int, (NodeId Node, string Rule)> _homes = [];
     private readonly HashSet<(VolumeId Id, NodeId Node)> _wanted = [];
 
-    public VolumeBook(IntentSnapshot intent, IReadOnlyDictionary<NodeId, NodeRecord> nodes)
+    public VolumeBook(string service, IntentSnapshot intent, NodeBook book, IReadOnlyList<Absence> absent)
     {
-        _nodes = nodes;
-        foreach (var (text, binding) in intent.Volumes.OrderBy(it => it.Key, StringComparer.Ordinal))
+        _service = service;
+        _intent = intent;
+        _book = book;
+        _absent = absent;
+        foreach (var id in intent.VolumeIds.GetValueOrDefault(service, []))
+            _bindings[Parse(id)] = intent.Volumes[id];
+        foreach (var (id, node, path) in book.VolumesOf(service))
+            _paths[(Parse(id), node)] = path;
+        _copies = _paths.Keys.ToLookup(it => it.Id, it => it.Node);
+
+        foreach (var (id, binding) in _bindings)
         {
-            if (VolumeId.TryParse(text, out var id))
-                AddHome(id, NodeOf(_bindings[id] = binding), binding.Node);
+            // A binding from a backup may be older than the volume's last move. The instance that uses a copy knows better.
+            var user = IsConfirmed(id) ? null : FindUser(id);
+            AddHome(id, user ?? NodeOf(binding), user is { } node ? NameOf(node) : binding.Node);
         }
-        // A volume without a binding, as after a restore of group info, is adopted.
-        foreach (var (node, volume) in nodes.Values.Where(node => node.AwaySince is null).SelectMany(node => node.Report.Volumes.Select(volume => (node, volume))))
+        // A volume without a binding, as after a restore, is adopted.
+        foreach (var copies in _copies)
         {
-            if (VolumeId.TryParse(volume.Id, out var id) && _reported.TryAdd((id, node.Id), volume.Path))
-                AddHome(id, node.Id, node.Inventory.Name);
+            var node = FindUser(copies.Key) ?? copies.First();
+            AddHome(copies.Key, node, NameOf(node));
         }
 
-        void AddHome(VolumeId id, NodeId node, string name) => _homes.TryAdd((id.Service, id.Index), (node, $"the volume {id} binds it to {name}"));
+        static VolumeId Parse(string text) => VolumeId.TryParse(text, out var id) ? id : default;
+
+        void AddHome(VolumeId id, NodeId node, string name) => _homes.TryAdd(id.Index, (node, $"the volume {id} binds it to {name}"));
     }
 
-    public IReadOnlyList<(Slot Slot, string Rule)> Bound => [.. _homes.Select(it => (new Slot(it.Key.Service, it.Key.Index, it.Value.Node), it.Value.Rule))];
+    public IReadOnlyList<(Slot Slot, string Rule)> Bound => [.. _homes.Select(it => (new Slot(_service, it.Key, it.Value.Node), it.Value.Rule))];
+
+    /// <summary>The service's assignments that may have a process, by index. Those that are being stopped are included.</summary>
+    private ILookup<int, (NodeId Node, Assignment Assignment)> Live => field ??= _book.RecordsOf(_service)
+        .Select(record => (record.Node, Assignment: record.Assignment ?? (record.HasExited ? null : record.Origin)))
+        .Where(it => it.Assignment is not null)
+        .ToLookup(it => it.Assignment!.Index, it => (it.Node, it.Assignment!));
 
     /// <summary>A binding that can't be read is on no known node, so its instance does not start.</summary>
-    public static NodeId NodeOf(VolumeBinding binding) => binding is { Version: Version, NodeId.Length: NodeId.SizeBytes } ? NodeId.Read(binding.NodeId.Span) : default;
+    public static NodeId NodeOf(VolumeBinding binding) =>
+        binding is { Version: Version, NodeId.Length: NodeId.SizeBytes } ? NodeId.Read(binding.NodeId.Span) : default;
+
+    /// <summary>Whether an instance runs on a copy that is no longer its volume. It must stop, or two copies would be live.</summary>
+    public bool IsOnOrphan(PlacedInstance instance) =>
+        instance.Assignment.Volumes.Count > 0 && !IsHome(instance.Assignment.Index, instance.Node);
 
     /// <summary>Asks for the volumes of an instance. Returns what it waits for; null if it may start.</summary>
     public string? Claim(Slot slot, ListedService service)
     {
         var ids = service.Statement.Program.Volumes.Select(volume => new VolumeId(slot.Service, slot.Index, volume.Name)).ToList();
         _wanted.UnionWith(ids.Select(id => (id, slot.Node)));
-        return ids.Select(id => _bindings.GetValueOrDefault(id) switch
-        {
-            null => $"group info to record the volume {id}",
-            var binding when NodeOf(binding) != slot.Node || _nodes[slot.Node].AwaySince is not null => $"{binding.Node}, which has the volume {id}",
-            { Created: true } binding when !_reported.ContainsKey((id, slot.Node)) => $"the volume {id}, which {binding.Node} has lost. Restore it there, or run 'crux volume rm {id}' to start with an empty one",
-            _ => null,
-        }).FirstOrDefault(obstacle => obstacle is not null);
+        return ids.Select(id => FindDoubt(id) ?? FindObstacle(id, slot.Node)).FirstOrDefault(obstacle => obstacle is not null);
     }
 
-    /// <summary>The changes to the bindings, after all claims and assignments of the step.</summary>
-    public IEnumerable<(string Key, byte[]? Value)> Writes()
+    /// <summary>The changes to the bindings, after all claims of the step.</summary>
+    public IEnumerable<InfoWrite> Writes()
     {
-        foreach (var (id, node) in _reported.Keys.Concat(_wanted).Where(it => IsHome(it.Id, it.Node)).DistinctBy(it => it.Id))
+        var atHome = _paths.Keys.Concat(_wanted).Where(it => IsHome(it.Id.Index, it.Node) && IsConnected(it.Node) && FindDoubt(it.Id) is null);
+        foreach (var (id, node) in atHome.DistinctBy(it => it.Id))
         {
-            var isCreated = _reported.ContainsKey((id, node));
-            if (!_bindings.TryGetValue(id, out var binding) || (isCreated && !binding.Created))
-                yield return (IntentKeys.Volumes + id, new VolumeBinding { Version = Version, NodeId = ByteString.CopyFrom(node.ToArray()), Node = _nodes[node].Inventory.Name, Created = isCreated }.ToByteArray());
+            var isCreated = _paths.ContainsKey((id, node));
+            if (_bindings.TryGetValue(id, out var stored) && !(isCreated && (!stored.Created || !IsConfirmed(id))))
+                continue;
+            var binding = new VolumeBinding { Version = Version, NodeId = BytesOf(node), Node = NameOf(node), Created = isCreated };
+            yield return new(IntentKeys.Volumes + id, binding.ToByteArray());
         }
         // Its node refused the instance, or the list has changed, before there was any data.
         foreach (var (id, node) in _bindings.Where(it => !it.Value.Created).Select(it => (it.Key, NodeOf(it.Value))))
         {
-            if (StateOf(id, node) == VolumeStates.Pending && !_wanted.Contains((id, node)) && !IsUsed(id, node))
-                yield return (IntentKeys.Volumes + id, null);
+            if (StateOf(id, node) == VolumeStates.Pending && IsHome(id.Index, node) && !_wanted.Contains((id, node)) && !IsUsed(id, node))
+                yield return new(IntentKeys.Volumes + id, null);
         }
     }
 
     public IEnumerable<VolumeState> Describe() =>
-        from it in _reported.Keys.Union(_bindings.Select(it => (Id: it.Key, Node: NodeOf(it.Value))))
+        from it in _paths.Keys.Where(it => IsConnected(it.Node)).Union(_bindings.Select(it => (Id: it.Key, Node: NodeOf(it.Value))))
         select new VolumeState
         {
             Id = it.Id.ToString(),
-            NodeId = ByteString.CopyFrom(it.Node.ToArray()),
-            Node = _nodes.GetValueOrDefault(it.Node)?.Inventory.Name ?? _bindings[it.Id].Node,
+            NodeId = BytesOf(it.Node),
+            Node = _book.Nodes.GetValueOrDefault(it.Node)?.Inventory.Name ?? _bindings[it.Id].Node,
             State = StateOf(it.Id, it.Node),
-            Path = _reported.GetValueOrDefault(it, ""),
+            Path = IsConnected(it.Node) ? _paths.GetValueOrDefault(it, "") : "",
         };
 
-    private bool IsHome(VolumeId id, NodeId node) => !_homes.TryGetValue((id.Service, id.Index), out var home) || home.Node == node;
+    private static ByteString BytesOf(NodeId node) => ByteString.CopyFrom(node.ToArray());
 
-    private bool IsUsed(VolumeId id, NodeId node) =>
-        _nodes[node].Live.Any(it => (it.Service, it.Index) == (id.Service, id.Index) && it.Volumes.Contains(id.Name));
+    private string NameOf(NodeId node) => _book.Nodes[node].Inventory.Name;
 
-    private string StateOf(VolumeId id, NodeId node) =>
-        _nodes.GetValueOrDefault(node) is not { AwaySince: null } ? VolumeStates.Unknown
-        : !_reported.ContainsKey((id, node)) ? (_bindings[id].Created ? VolumeStates.Missing : VolumeStates.Pending)
-        : !IsHome(id, node) ? VolumeStates.Orphaned
-        : IsUsed(id, node) ? VolumeStates.InUse : VolumeStates.Unused;
+    private bool IsConnected(NodeId node) => _book.Nodes.GetValueOrDefault(node) is { AwaySince: null };
+
+    /// <summary>Whether this store wrote the binding, so that it can't be older than the data.</summary>
+    private bool IsConfirmed(VolumeId id) => _bindings.ContainsKey(id) && !_intent.IsRestored(IntentKeys.Volumes + id);
+
+    private bool IsHome(int index, NodeId node) => !_homes.TryGetValue(index, out var home) || home.Node == node;
+
+    private bool IsUsed(VolumeId id, NodeId node) => Live[id.Index].Any(it => it.Node == node && it.Assignment.Volumes.Contains(id.Name));
+
+    /// <summary>The node of the newest instance that uses a copy; null if none does.</summary>
+    private NodeId? FindUser(VolumeId id) => Live[id.Index]
+        .Where(it => it.Assignment.Volumes.Contains(id.Name) && _paths.ContainsKey((id, it.Node)))
+        .OrderByDescending(it => (it.Assignment.Epoch, it.Assignment.Serial))
+        .Select(it => (NodeId?)it.Node)
+        .FirstOrDefault();
+
+    // Why it is unknown which copy has the newest data; null if it is known.
+    private string? FindDoubt(VolumeId id)
+    {
+        if (IsConfirmed(id))
+            return null;
+        if (_absent.Where(it => it.Record.Unheard).Select(it => it.Record.Name).ToList() is [var first, ..] unheard)
+        {
+            return $"{HoldText.Names(unheard)}, not seen since group info was restored, and so perhaps holding the volume {id}. "
+                + $"If a node is gone for good, run 'crux node forget {first}'";
+        }
+        return _copies[id].Count() > 1 && FindUser(id) is null
+            ? $"a choice between the copies of the volume {id} on {HoldText.Names(_copies[id].Select(NameOf))}. "
+                + $"Remove the outdated one with 'crux volume rm {id} --node NODE'"
+            : null;
+    }
+
+    private string? FindObstacle(VolumeId id, NodeId node) => _bindings.GetValueOrDefault(id) switch
+    {
+        null => $"group info to record the volume {id}",
+        // Once its instance has stopped, nothing else would say which copy is the right one.
+        _ when !IsConfirmed(id) && _copies[id].Any(other => other != node) && FindUser(id) is not null => $"group info to record the volume {id}",
+        var binding when NodeOf(binding) != node || !IsConnected(node) => $"{binding.Node}, which has the volume {id}",
+        { Created: true } binding when !_paths.ContainsKey((id, node)) =>
+            $"the volume {id}, which {binding.Node} has lost. Restore it there, or run 'crux volume rm {id}' to start with an empty one",
+        _ => null,
+    };
+
+    private string StateOf(VolumeId id, NodeId node)
+    {
+        if (!IsConnected(node))
+            return VolumeStates.Unknown;
+        if (!_paths.ContainsKey((id, node)))
+            return _bindings[id].Created ? VolumeStates.Missing : VolumeStates.Pending;
+        return !IsHome(id.Index, node) ? VolumeStates.Orphaned : IsUsed(id, node) ? VolumeStates.InUse : VolumeStates.Unused;
+    }
 }

@@ -122,6 +122,13 @@ public sealed class ReeveDriver : IAsyncDisposable
     public Task<IReadOnlyList<ServiceEntry>?> ListFollowedAsync(string api, CancellationToken cancellationToken) =>
         _loop.AskAsync<IReadOnlyList<ServiceEntry>?>(_ => _machine.FollowedApis.Contains(api) ? [.. _machine.KnownOf(api)] : null, cancellationToken);
 
+    /// <summary>The apis that clients on this node ask for.</summary>
+    public Task<IReadOnlyList<string>> ListFollowedApisAsync(CancellationToken cancellationToken) =>
+        _loop.AskAsync<IReadOnlyList<string>>(_ => _machine.FollowedApis, cancellationToken);
+
+    /// <summary>Raised on the reeve's loop when it tells the steward which apis its clients ask for. A handler must not block.</summary>
+    public event Action? InterestsReported;
+
     /// <summary>Hands all that this node knows of the registry to its own steward, which begins to lead.</summary>
     public Task<Inheritance?> InheritAsync(CancellationToken cancellationToken) => _loop.AskAsync(
         now => Step(now, () => _machine.Inherit(_outbox)), cancellationToken);
@@ -292,6 +299,8 @@ public sealed class ReeveDriver : IAsyncDisposable
             // A steward that reads too slowly is left: the next stream begins with a snapshot, and so nothing is lost.
             if (_reports is not null && !_reports.TryWrite(report))
                 _reports.TryComplete(new FellBehindException(StewardLink.MaxWaitingReports));
+            if (report is InterestReport)
+                InterestsReported?.Invoke();
         }
         foreach (var change in _outbox.Answers)
             _offerings.Publish(now, change);

@@ -28,7 +28,10 @@ public static class RestoreOrders
     }
 
     /// <summary>The revision that a store of this generation starts at.</summary>
-    internal static long FirstRevisionOf(long generation) => generation * RevisionsPerGeneration;
+    public static long FirstRevisionOf(long generation) => generation * RevisionsPerGeneration;
+
+    /// <summary>The generation in whose range a revision lies. It never falls, not even across a restore.</summary>
+    public static long GenerationOf(long revision) => revision / RevisionsPerGeneration;
 
     /// <summary>The order; null unless the root key signed it for this flock.</summary>
     internal static RestoreOrder? Verify(ByteString raw, NodeContext node, Id128 uuid) =>

@@ -7,7 +7,7 @@ using Crux.Node.Security;
 using Crux.Node.Systems;
 using Crux.Picket;
 using Crux.Scheduling;
-using Crux.Scheduling.Dean;
+using Crux.Scheduling.Changes;
 using Crux.Scheduling.Leases;
 using Crux.Scheduling.Proctor;
 using Crux.Store;
@@ -26,13 +26,16 @@ internal sealed class SimulatedFlock
     private static readonly OperatorKey Key = OperatorKey.Create();
     private static readonly Id128 Signer = OperatorRoster.KeyOf(Key.PublicKey);
 
-    private readonly Dictionary<string, long> _revisions = [];
-    private InfoTransaction? _sent;
+    private readonly Dictionary<NodeId, SimulatedStream> _streams = [];
+    private readonly HashSet<Id128> _removed = [];
+    private LeaseBook _leases = null!;
+    private InfoTransaction? _sent, _wanted;
+    private ulong _storeIds;
 
     public SimulatedFlock(int nodes)
     {
         Nodes = [.. Enumerable.Range(1, nodes).Select(number => new SimulatedNode(number))];
-        Proctor = new ProctorMachine(1, new IntentSnapshot(), Signatures, Now, UnixMsOf);
+        ReplaceProctor();
     }
 
     public static Signatures Signatures { get; } = new(FlockId, RoleOf);
@@ -44,17 +47,22 @@ internal sealed class SimulatedFlock
 
     public List<SimulatedNode> Nodes { get; }
 
-    public ProctorMachine Proctor { get; private set; }
+    public ProctorMachine Proctor { get; private set; } = null!;
+
+    public SimulatedStore Store { get; private set; } = new();
+
+    /// <summary>Of all shares and reports that have been sent.</summary>
+    public long SentBytes { get; private set; }
 
     public Instant Now { get; private set; } = new(TimeSpan.TicksPerHour);
 
     /// <summary>Checked after every step.</summary>
     public Action Invariant { get; set; } = () => { };
 
-    public PlacementState State => StateView.Of(Proctor, new StateRequest(), Now);
+    public PlacementState State => StateView.Of(Proctor.Snapshot, new StateRequest());
 
     /// <summary>Of the service web1.</summary>
-    public RolloutState Rollout => Proctor.Rollouts.StateOf("web1")!;
+    public RolloutState Rollout => Proctor.Snapshot.Outcomes.GetValueOrDefault("web1")?.Rollout!;
 
     /// <summary>A statement for web1 with no absolute exec runs web1_1.</summary>
     public static ListBody Body(string text) => new() { Version = ListFormat.Version, Name = "shop", Source = text, Artifacts = { ListFormat.ArtifactOf(Build(1)) } };
@@ -67,12 +75,50 @@ internal sealed class SimulatedFlock
     /// <param name="template">The text of the template "t".</param>
     public void Apply(string text, string template) => Write(IntentKeys.Lists + "shop", Sign(ListFormat.Kind, new ListBody(Body(text)) { Templates = { ["t"] = template } }, key: null));
 
-    public void Apply(string text) => Write(IntentKeys.Lists + "shop", Sign(text));
+    /// <summary>Stores the list as <c>crux apply</c> does, but without asking proctor first.</summary>
+    /// <param name="withTable">False as from the crux of release 0.2.0.</param>
+    public void Apply(string text, bool allowsStop = false, string name = "shop", bool withTable = true)
+    {
+        var change = ChangeOf(text, name, withTable);
+        if (!change.ChangesNothing(Signatures))
+            Commit(change.ToTransaction(allowsStop, default).Writes);
+        else if (allowsStop)
+            Commit([change.AllowStops()]);
+    }
+
+    /// <summary>What <c>crux apply</c> would be refused for.</summary>
+    public StopReply Check(string text) =>
+        Check(new StopQuery { Lists = { ChangeOf(text, "shop", withTable: true).ChangedDocuments.Select(Document.BytesOf) } });
+
+    public StopReply Check(StopQuery query) => StopCheck.Answer(query, Proctor.Snapshot.Situation, Proctor.Snapshot.Table);
+
+    public PreviewReply Preview(PreviewRequest request) =>
+        new PlanPreview(Proctor.Snapshot.Situation with { Catalog = Proctor.Catalog }, request).Compute();
+
+    /// <summary>From now on the key is no operator's.</summary>
+    public void RemoveOperator()
+    {
+        _removed.Add(Signer);
+        Proctor.Take(Proctor.Intent, Now);
+    }
+
+    /// <summary>Replaces the store, as <c>crux info restore</c> does. A null backup gives the store of a second birth.</summary>
+    public void Restore(InfoListing? backup, bool holds = false)
+    {
+        Store = SimulatedStore.Restored(backup, backup is null ? 0 : Proctor.Intent.Generation + 1);
+        if (holds)
+            Store.Commit([new(IntentKeys.StoreHold, new HoldRecord { Version = 1, Cause = HoldCause.Restore }.ToByteArray())]);
+        ReplaceProctor();
+    }
+
+    public void AllowStop(params string[] services) => Commit([StopOrderRules.Write("test", new() { Services = { services } })]);
+
+    public void ReleaseHold() => Commit([new(IntentKeys.NodeHold, null), new(IntentKeys.StoreHold, null)]);
 
     public void Update(int version, string program = "web") => Update(Build(version, program));
 
     public void Update(MusterRecord build, int newest = 1, string arch = "", OperatorKey? key = null) => Write(IntentKeys.Updates + "web1", Sign(
-        ListFormat.UpdateKind, new UpdateBody { Version = 1, List = Proctor.Intent.Lists["shop"].Document!.Hash, Artifact = new(ListFormat.ArtifactOf(build)) { Arch = arch }, Newest = $"web1_{newest}" }, key));
+        ListFormat.UpdateKind, new UpdateBody { Version = 1, List = Proctor.Catalog.Services["web1"].Listed.Sources.List!.Hash, Artifact = new(ListFormat.ArtifactOf(build)) { Arch = arch }, Newest = $"web1_{newest}" }, key));
 
     public void Publish(MusterRecord build, OperatorKey? key = null) => Write($"{IntentKeys.Muster}mill/web1/{build.Instance}", Sign(MusterRules.Kind, build, key));
 
@@ -100,12 +146,12 @@ internal sealed class SimulatedFlock
     }
 
     /// <summary>Runs until proctor has taken every request, and the rollout of web1 is in this state.</summary>
-    public void RunUntil(string state) => RunUntil(() => Proctor.TakenRevision == Proctor.Intent.Revision && Rollout.State == state);
+    public void RunUntil(string state) => RunUntil(() => Proctor.Snapshot.TakenRevision == Proctor.Intent.Revision && Rollout?.State == state);
 
     /// <summary>The version of each running process of web1, such as "1112".</summary>
     public string Versions => string.Concat(Running("web1").Select(it => InstanceName.Parse(it.Status.Instance).Version).Order());
 
-    public void ReplaceProctor() => Proctor = new ProctorMachine(Proctor.Epoch + 1, Proctor.Intent, Signatures, Now, UnixMsOf);
+    public void ReplaceProctor() => Begin(default);
 
     public List<(SimulatedNode Node, InstanceStatus Status)> Running(string service) =>
         [.. Nodes.SelectMany(node => node.Running.Where(status => ServiceNames.ApiOf(status.Instance) == service).Select(status => (node, status)))];
@@ -126,28 +172,88 @@ internal sealed class SimulatedFlock
             foreach (var node in Nodes.Where(node => node is { IsConnected: true, IsReeveStuck: false }))
                 node.Offers = registry;
             foreach (var node in Nodes)
-            {
-                if (node.IsPowered)
-                    node.Step(Now);
-                if (node is { IsPowered: true, IsConnected: true })
-                    Proctor.Receive(node.Id, node.Report(Now), Now).ForEach(id => node.ExtendLease(id, Now + LeaseBook.Length));
-                else
-                    Proctor.Disconnected(node.Id, Now);
-            }
-            var members = Nodes.Where(node => node.IsPowered && (node.IsConnected || node.IsStarting)).Select(node => node.Id).ToList();
-            foreach (var (id, share) in Proctor.Step(Now, members.Count, members.Contains))
-            {
-                var node = Nodes.Single(node => node.Id == id);
-                if (delivers?.Invoke(node) ?? true)
-                    node.Dean.Share = (node.Dean.Share ?? new DeanShare(new StoredShare(), [])).Take(share, SignaturesOn(node)) ?? throw new InvalidOperationException("A dean refused a current share.");
-                else
-                    Proctor.Disconnected(id, Now);
-            }
-            _sent ??= Proctor.Transaction;
-            if (IsStoreUp && Interlocked.Exchange(ref _sent, null) is { } sent && sent.Conditions.All(it => _revisions.GetValueOrDefault(it.Key) == it.Revision))
-                Commit(sent.Writes);
+                Report(node);
+            Plan(delivers);
+            _sent ??= _wanted;
+            if (IsStoreUp && Interlocked.Exchange(ref _sent, null) is { } sent && Store.Holds(sent))
+                CommitOrRefuse(sent);
         }
     }
+
+    private void Report(SimulatedNode node)
+    {
+        if (node.IsPowered)
+            node.Step(Now);
+        if (node is not { IsPowered: true, IsConnected: true })
+        {
+            Disconnect(node.Id);
+            return;
+        }
+        var isFirst = _streams.TryAdd(node.Id, new SimulatedStream());
+        var report = node.Report(Now);
+        if (isFirst || !report.SaysTheSameAs(_streams[node.Id].LastReport!))
+        {
+            SentBytes += _streams[node.Id].Carry(report);
+            Proctor.Receive(node.Id, _streams[node.Id].LastReport!, isFirst, Now);
+        }
+        var planned = Proctor.Snapshot.Situation.Book.Nodes.GetValueOrDefault(node.Id);
+        _leases.Grant(node.Id, report, planned, isFenced: true, Now).ForEach(id => node.ExtendLease(id, Now + LeaseBook.Length));
+    }
+
+    private void Plan(Func<SimulatedNode, bool>? delivers)
+    {
+        var members = Nodes.Where(node => node.IsPowered && (node.IsConnected || node.IsStarting)).Select(node => node.Id).ToList();
+        if (Proctor.End is { } end)
+            Begin(end);
+        if (Proctor.Step(Now, members.Count, members.Contains) is not { } step)
+            return;
+        _wanted = step.Transaction;
+        if (step.Snapshot.IsFirstProctor)
+            _leases.InheritNothing();
+        foreach (var (id, share) in step.Shares)
+        {
+            var node = Nodes.Single(node => node.Id == id);
+            if (delivers?.Invoke(node) == false)
+            {
+                Disconnect(id);
+                continue;
+            }
+            SentBytes += _streams[id].Carry(share, node.Level);
+            node.Take(_streams[id].LastShare!, new(FlockId, PresentRoleOf) { Self = id });
+        }
+    }
+
+    private void Disconnect(NodeId node)
+    {
+        _streams.Remove(node);
+        Proctor.Disconnected(node, Now);
+    }
+
+    private void Begin(TermEnd last)
+    {
+        Store.Commit(EpochRules.Raise(IntentSnapshot.Of(Store.List()), last, ++_storeIds, UnixMsOf(Now)).Transaction.Writes);
+        Proctor = new ProctorMachine(IntentSnapshot.Of(Store.List()), new(FlockId, PresentRoleOf), Now, UnixMsOf);
+        _leases = new LeaseBook(Proctor.Epoch, Now);
+        _wanted = null;
+        _streams.Clear();
+    }
+
+    private void CommitOrRefuse(InfoTransaction transaction)
+    {
+        if (Store.HasRoomFor(transaction))
+            Commit(transaction.Writes);
+        else
+            Proctor.NoteRefusal(transaction, "Group info is full.", Now);
+    }
+
+    private ListChange ChangeOf(string text, string name, bool withTable)
+    {
+        var signed = Sign(ListFormat.Kind, new ListBody(Body(text)) { Name = name }, key: null);
+        lock (KeyGate)
+            return ListChange.Apply(Proctor.Intent, new Document(signed), withTable ? ServiceTables.Sign(Key, FlockId, signed) : null);
+    }
+
+    private OperatorRole PresentRoleOf(Id128 signer) => _removed.Contains(signer) ? OperatorRole.None : RoleOf(signer);
 
     private static long UnixMsOf(Instant now) => now.Ticks / TimeSpan.TicksPerMillisecond;
 
@@ -159,10 +265,5 @@ internal sealed class SimulatedFlock
             return SignedDocument.Sign(key ?? Key, kind, FlockId, body.ToByteArray());
     }
 
-    private void Commit(IReadOnlyList<InfoWrite> writes)
-    {
-        Proctor.Intent = Proctor.Intent.After(new InfoBatch(Proctor.Intent.Revision + 1, writes));
-        foreach (var write in writes)
-            _revisions[write.Key] = write.Value is null ? 0 : Proctor.Intent.Revision;
-    }
+    private void Commit(IReadOnlyList<InfoWrite> writes) => Proctor.Take(Store.Commit(writes), Now);
 }

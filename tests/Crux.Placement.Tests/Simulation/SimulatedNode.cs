@@ -1,4 +1,5 @@
 using Crux.Intent;
+using Crux.Intent.Lists;
 using Crux.Machines.Registry;
 using Crux.Picket;
 using Crux.Placement.Dean;
@@ -34,6 +35,24 @@ internal sealed class SimulatedNode(int number)
     /// <summary>Whether processes outlast SIGTERM, as slow ones do.</summary>
     public bool IgnoresStop { get; set; }
 
+    /// <summary>0 for a dean of release 0.2.0.</summary>
+    public uint Level { get; set; } = Assignments.Level;
+
+    public long MemoryBytes { get; set; } = 1L << 30;
+
+    public Dictionary<string, string> Attributes { get; } = new() { ["arch"] = "x64" };
+
+    /// <summary>The services that its clients call.</summary>
+    public SortedSet<string> Calls { get; } = new(StringComparer.Ordinal) { "web1" };
+
+    /// <summary>The paths of programs that are not installed on it.</summary>
+    public HashSet<string> Lacks { get; } = [];
+
+    /// <summary>Why its share can't be written; null if it can.</summary>
+    public string? DiskProblem { get; set; }
+
+    public int SharesTaken { get; private set; }
+
     public bool IsReeveStuck { get; set; }
 
     /// <summary>The id of an instance that fails its check.</summary>
@@ -68,15 +87,34 @@ internal sealed class SimulatedNode(int number)
 
     public void PowerOn() => IsPowered = true;
 
-    public DeanReport Report(Instant now) => new()
+    public DeanReport Report(Instant now)
     {
-        SentTicks = now.Ticks,
-        Inventory = new NodeInventory { Name = Name, Rack = $"r{number % 2}", CpuMillis = 4_000, MemoryBytes = 1L << 30, Attributes = { ["arch"] = "x64" } },
-        Instances = { Dean.Report().Select(report => new InstanceReport(report) { Calls = _calls.GetValueOrDefault(report.Status.Id)?.Clone() }) },
-        Views = { Dean.Duties.Watch.Select(service => RolloutWitness.ViewOf(service, Offers.Where(it => ServiceNames.ApiOf(it.Instance) == service).Select(it => it.Staging))) },
-        Volumes = { Volumes.Select(id => new VolumeStatus { Id = id }) },
-        Fetched = { Dean.Duties.Fetch.Where(_ => !IsFetchStuck).ToDictionary(sum => sum, _ => "") },
-    };
+        var inventory = new NodeInventory { Name = Name, Rack = $"r{number % 2}", CpuMillis = 4_000, MemoryBytes = MemoryBytes };
+        inventory.Attributes.Add(Attributes);
+        var report = Dean.Report(inventory).Clone();
+        report.SentTicks = now.Ticks;
+        foreach (var instance in report.Instances)
+            instance.Calls = _calls.GetValueOrDefault(instance.Status.Id)?.Clone();
+        report.Views.AddRange(Dean.Duties.Watch.Select(service => RolloutWitness.ViewOf(service, Calls.Contains(service) ? OffersOf(service) : null)));
+        report.Volumes.AddRange(Volumes.Select(id => new VolumeStatus { Id = id }));
+        report.Fetched.Add(Dean.Duties.Fetch.Where(_ => !IsFetchStuck).ToDictionary(sum => sum, _ => ""));
+        if (Level == 0)
+            return new DeanReport(report) { Level = 0, StoreId = 0, Restarted = false };
+        report.Followed.AddRange(Calls);
+        report.Prepared.Add(Dean.Duties.Prepare.ToDictionary(it => it.Key, it => DiskProblem ?? (Lacks.Contains(it.Value) ? "No such program." : "")));
+        return report;
+
+        IEnumerable<Staging> OffersOf(string service) => Offers.Where(it => ServiceNames.ApiOf(it.Instance) == service).Select(it => it.Staging);
+    }
+
+    /// <summary>What the dean's driver does with a share.</summary>
+    public void Take(Share offer, Signatures signatures)
+    {
+        var before = Dean.Share ?? new DeanShare(new StoredShare(), []);
+        var share = before.Take(offer, signatures) ?? throw new InvalidOperationException("A dean refused a current share.");
+        Dean.Share = DiskProblem is null ? share : share.RefuseNew(before, DiskProblem);
+        SharesTaken++;
+    }
 
     public void ExtendLease(string id, Instant until) => _processes[id] = _processes[id] with { Lease = until };
 
@@ -108,7 +146,7 @@ internal sealed class SimulatedNode(int number)
         foreach (var spec in starts)
         {
             StartRequests++;
-            var refusal = ProgramOf(spec) == "missing" ? "No such program." : Refusal;
+            var refusal = ProgramOf(spec) == "missing" || Lacks.Contains(spec.Command[0].Parts[0].Literal) ? "No such program." : Refusal;
             if (refusal.Length == 0)
                 _processes[spec.Id] = (spec, new InstanceStatus { Id = spec.Id, Instance = spec.Instance, Index = spec.Index, Ports = { spec.Ports.ToDictionary(port => port.Name, port => port.Number) } }, Instant.Zero);
             Volumes.UnionWith(spec.Volumes.Where(_ => refusal.Length == 0).Select(volume => $"{ServiceNames.ApiOf(spec.Instance)}.{spec.Index}.{volume.Name}"));

@@ -5,7 +5,7 @@ using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
 
-namespace Crux.Scheduling.Proctor;
+namespace Crux.Scheduling.Changes;
 
 /// <summary>What a horde's rules and its quota say of a changed list or a revert.</summary>
 internal static class AdmissionPreview
@@ -13,8 +13,9 @@ internal static class AdmissionPreview
     /// <param name="list">Null for the horde as it is.</param>
     /// <param name="revert">A service that would go back to its earlier version; empty for none.</param>
     /// <returns>Null if there is no such horde.</returns>
-    public static AdmissionVerdict? Judge(Catalog catalog, string horde, AppliedList? list, string revert, PlanInput input)
+    public static AdmissionVerdict? Judge(Situation situation, string horde, AppliedList? list, string revert, IReadOnlyList<PlanNode> nodes)
     {
+        var catalog = situation.Catalog;
         var intent = catalog.Intent;
         if (intent.Hordes.SettingsOf(horde) is not { } settings)
             return null;
@@ -25,7 +26,12 @@ internal static class AdmissionPreview
         verdict.Violations.AddRange(judged.SelectMany(service => AdmissionChecks.Check(service, intent, catalog.Signatures)));
         return verdict;
 
-        Resources DemandOf(IEnumerable<ListedService> services) => Planner.Plan(input with { Services = [.. services.Select(service => intent.Hordes.Map.Confine(service.Statement))] })
-            .Aggregate(default(Resources), (sum, plan) => sum.Plus(plan.Service.Program, plan.Wanted));
+        Resources DemandOf(IEnumerable<ListedService> services)
+        {
+            var statements = services.Select(service => situation.Confine(service.Statement)).ToList();
+            var present = statements.SelectMany(service => situation.Book.InstancesOf(service.Name)).Select(instance => instance.Slot);
+            return Planner.Plan(new PlanInput(statements, nodes, [.. present]))
+                .Aggregate(default(Resources), (sum, plan) => sum.Plus(plan.Service.Program, plan.Wanted));
+        }
     }
 }

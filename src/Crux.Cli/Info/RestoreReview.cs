@@ -1,0 +1,82 @@
+using Crux.Cli.Placement;
+using Crux.Cli.Text;
+using Crux.Intent.Snapshots;
+using Crux.Scheduling;
+using Crux.Store.Wire;
+using Grpc.Core;
+
+namespace Crux.Cli.Info;
+
+/// <summary>Compares a backup with what runs, before <c>crux info restore</c> replaces the store.</summary>
+internal static class RestoreReview
+{
+    private const int MaxNamed = 20;
+
+    /// <summary>The first release whose proctor obeys a hold.</summary>
+    private static readonly Version FirstWithHold = new(0, 3);
+
+    /// <exception cref="Failure">A node would ignore the hold if it became the leader.</exception>
+    public static async Task DemandHoldSupportAsync(NodeConnection node, CancellationToken cancellationToken)
+    {
+        var members = (await node.Operator.ListMembersAsync(new(), node.Within(cancellationToken))).Members;
+        var old = members.FirstOrDefault(member => !Version.TryParse(member.Version.Split('+', '-')[0], out var version) || version < FirstWithHold);
+        if (old is not null)
+            throw new Failure(ExitCode.Refused, $"Nothing was restored: {old.Name} runs a release that ignores --hold. Upgrade or stop it first.");
+    }
+
+    /// <summary>Names what a restore without a hold would undo, and asks if somebody is at the terminal.</summary>
+    /// <exception cref="Failure">The operator declines.</exception>
+    public static async Task ConfirmAsync(CommandRun run, NodeConnection node, Backup backup, CancellationToken cancellationToken)
+    {
+        var effects = ListEffects(new BackupContents(backup), await ReadStateAsync(run, node, cancellationToken)).ToList();
+        if (effects.Count == 0)
+            return;
+        effects.Add("With --hold, nothing changes until you have seen the difference in 'crux hold'.");
+        // Now, and not with the answer: a script's log must have it even if the restore is cut short.
+        foreach (var effect in effects)
+            Paragraph.Write(run.Terminal.Error, run.Terminal, new Cell("!", Tone.Warn), effect);
+        if (!run.Terminal.IsTyped || !run.Terminal.IsWatched)
+            return;
+
+        await run.Terminal.Error.WriteAsync("Restore without a hold? [y/N] ");
+        using var input = new StreamReader(run.Terminal.OpenInput());
+        var answer = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(cancellationToken);
+        if (answer?.Trim().ToLowerInvariant() is not ("y" or "yes"))
+            throw new Failure(ExitCode.No, "Nothing was restored.");
+    }
+
+    internal static IEnumerable<string> ListEffects(BackupContents backup, PlacementState state)
+    {
+        var running = state.Instances.Where(instance => instance.List != InstanceStates.LocalList).ToList();
+        var newer = running.Select(instance => instance.Name).Except(backup.Services).ToList();
+        if (newer.Count > 0)
+            yield return $"The backup lacks these services, so the restore stops them: {Names(newer)}.";
+
+        var older = running.Where(it => backup.InstanceOf(it.Name) is { Length: > 0 } instance && instance != it.Status.Instance)
+            .Select(it => $"{it.Status.Instance} by {backup.InstanceOf(it.Name)}").Distinct().ToList();
+        if (older.Count > 0)
+            yield return $"The restore replaces {Names(older)}.";
+
+        // Without proctor it is unknown which of them have succeeded since.
+        var open = state.Services.Where(service => service.Job is { Record.Succeeded: false }).Select(service => service.Name);
+        if (backup.UnfinishedJobs.Except(open).ToList() is [_, ..] jobs)
+            yield return $"These jobs had not succeeded at the time of the backup, so the restore runs them: {Names(jobs)}.";
+        if (state.Unavailable.Length > 0 && (running.Count > 0 || backup.Services.Any()))
+            yield return "Proctor does not answer, so only this node's instances were compared. The restore may stop services on other nodes too.";
+    }
+
+    private static string Names(List<string> names) =>
+        string.Join(", ", names.Order(StringComparer.Ordinal).Take(MaxNamed)) + (names.Count > MaxNamed ? $" and {names.Count - MaxNamed} more" : "");
+
+    private static async Task<PlacementState> ReadStateAsync(CommandRun run, NodeConnection node, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await new PlacementClient(run, node).GetStateAsync(new StateRequest(), cancellationToken);
+        }
+        catch (RpcException problem) when (!cancellationToken.IsCancellationRequested)
+        {
+            return new PlacementState { Unavailable = problem.Status.Detail };
+        }
+    }
+}

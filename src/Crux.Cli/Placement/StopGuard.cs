@@ -1,0 +1,72 @@
+using System.Diagnostics;
+using Crux.Cli.Files;
+using Crux.Placement;
+using Crux.Scheduling;
+using Crux.Scheduling.Changes;
+using Grpc.Core;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>
+/// Asks proctor what a change of a manifest, a node or a horde would stop without a replacement, and refuses it without <c>--allow-stop</c>.
+/// If proctor can't be asked, the change is made: the instances then stay, and are shown as out of place.
+/// </summary>
+internal sealed class StopGuard(CommandRun run, NodeConnection node)
+{
+    /// <summary>A dean reads its node's attributes every two seconds.</summary>
+    private static readonly TimeSpan ReportLimit = TimeSpan.FromSeconds(10), LookPeriod = TimeSpan.FromMilliseconds(200);
+
+    private readonly PlacementClient _client = new(run, node);
+    private List<UnreplacedStop> _stops = [];
+    private StopQuery _query = new();
+
+    /// <summary>Call it before the change.</summary>
+    /// <exception cref="Failure">The change would stop instances, and the command lacks the flag.</exception>
+    public async Task CheckAsync(StopQuery query, CancellationToken cancellationToken)
+    {
+        _query = query;
+        _stops = await AskAsync(cancellationToken);
+        if (_stops.Count > 0 && !run.AllowsStop)
+            throw new Failure(ExitCode.No, StopText.Unchanged(_stops));
+    }
+
+    /// <summary>The same for a dry run, which only warns.</summary>
+    public async Task WarnAsync(StopQuery query, CancellationToken cancellationToken)
+    {
+        _query = query;
+        if (await AskAsync(cancellationToken) is [_, ..] stops)
+            run.Warn($"This would stop {StopText.Describe(stops)} It needs --allow-stop.");
+    }
+
+    /// <summary>Call it after the change. It lets proctor stop what the check has found.</summary>
+    public async Task ConfirmAsync(CancellationToken cancellationToken)
+    {
+        if (_stops.Count == 0)
+            return;
+        // Proctor must have the node's new attributes first, or it would find nothing to stop and drop the order.
+        for (var watch = Stopwatch.StartNew(); _query.OwnNode && watch.Elapsed < ReportLimit; await Task.Delay(LookPeriod, cancellationToken))
+        {
+            if (await AskAsync(cancellationToken) is [])
+                break;
+        }
+        var request = new AllowStopRequest { Services = { _stops.Select(stop => stop.Service) } };
+        // For a manifest the order must cover the whole service, because proctor checks the change again.
+        if (_query.Manifest.IsEmpty)
+            request.NodeIds.AddRange(_stops.SelectMany(stop => stop.Instances).Select(instance => instance.NodeId).Distinct());
+        await _client.Calls.AllowStopAsync(request, _client.Options(cancellationToken));
+        run.Warn($"This stops {StopText.Describe(_stops)}");
+    }
+
+    private async Task<List<UnreplacedStop>> AskAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return [.. (await _client.Calls.CheckStopsAsync(_query, MusterLookup.Within(node, cancellationToken))).Stops];
+        }
+        catch (RpcException problem) when (problem.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied)
+        {
+            // The node runs an earlier release, or will refuse the change itself.
+            return [];
+        }
+    }
+}

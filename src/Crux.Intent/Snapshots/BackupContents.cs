@@ -1,0 +1,33 @@
+using Crux.Store;
+using Crux.Store.Wire;
+using Google.Protobuf;
+
+namespace Crux.Intent.Snapshots;
+
+/// <summary>What a backup of group info asks for, to be compared with what runs before it is restored.</summary>
+public sealed class BackupContents(Backup backup)
+{
+    private readonly IntentSnapshot _intent = IntentSnapshot.Of(
+        new InfoListing([.. backup.Items.Select(item => new InfoEntry(item.Key, item.Value.Memory, item.Revision))], backup.Revision));
+
+    /// <summary>The full names of its services and jobs.</summary>
+    public IEnumerable<string> Services => _intent.Services.Select(service => service.Name);
+
+    /// <summary>Its <c>once</c> jobs that had not succeeded when it was taken.</summary>
+    public IEnumerable<string> UnfinishedJobs => _intent.Services
+        .Where(service => service is { IsJob: true, Statement.Schedule: null } && _intent.Jobs.GetValueOrDefault(service.Name)?.Succeeded != true)
+        .Select(service => service.Name);
+
+    /// <summary>The instance that a service would run, such as <c>web1_3</c>; null if the backup does not say.</summary>
+    public string? InstanceOf(string service) =>
+        _intent.Rollouts.GetValueOrDefault(service)?.Record is { } record ? record.IsBackwards ? record.Current.From : record.Current.To : null;
+
+    /// <summary>Adds the record that keeps proctor from acting on a restored store until an operator releases it.</summary>
+    public static void AddHold(Backup backup, long nowUnixMs)
+    {
+        var hold = new HoldRecord { Version = 1, Cause = HoldCause.Restore, SinceUnixMs = nowUnixMs };
+        if (backup.Items.FirstOrDefault(item => item.Key == IntentKeys.StoreHold) is { } earlier)
+            backup.Items.Remove(earlier);
+        backup.Items.Add(new Item { Key = IntentKeys.StoreHold, Value = hold.ToByteString(), Revision = 1 });
+    }
+}

@@ -1,0 +1,95 @@
+using Crux.Intent.Lists;
+using Crux.Store;
+using Google.Protobuf;
+
+namespace Crux.Intent.Snapshots;
+
+/// <summary>Decides what applying or deleting a list writes to group info.</summary>
+internal sealed class ListChange
+{
+    /// <summary>Layers that one change releases, and restart marks that it deletes. Further layers stay until 'crux files rm'.</summary>
+    private const int MaxCleanups = 100;
+
+    private readonly IntentSnapshot _before;
+    private readonly AppliedList? _old;
+
+    private ListChange(IntentSnapshot before, string name, AppliedList? list)
+    {
+        _before = before;
+        Name = name;
+        _old = before.Lists.GetValueOrDefault(name);
+        List = list;
+        After = list is null ? before with { Lists = before.Lists.Remove(name) } : before.With(list);
+    }
+
+    public string Name { get; }
+
+    /// <summary>Null for a deletion.</summary>
+    public AppliedList? List { get; }
+
+    /// <summary>The intent with the change.</summary>
+    public IntentSnapshot After { get; }
+
+    /// <summary>The documents that the stored list lacks: one for each changed service, or the whole list if it has no table.</summary>
+    public IEnumerable<Document> ChangedDocuments => DocumentsOf(List).Except(DocumentsOf(_old));
+
+    /// <summary>The services that the list no longer has.</summary>
+    public IEnumerable<string> Dropped => (_old?.Services ?? []).Select(it => it.Name).Except((List?.Services ?? []).Select(it => it.Name));
+
+    private string OrderKey => $"{IntentKeys.StopOrders}list-{Name}";
+
+    public static ListChange Delete(IntentSnapshot intent, string name) => new(intent, name, list: null);
+
+    /// <param name="table">Null from the crux of release 0.2.0.</param>
+    public static ListChange Apply(IntentSnapshot intent, Document document, ServiceTable? table)
+    {
+        var list = default(AppliedList);
+        // A leader of release 0.2.0 would not see the table, and would take each service for changed.
+        if (table is not null && intent.Proctor is { TablesAllowed: true } && document.Parse(ListBody.Parser) is { } body)
+        {
+            var old = intent.Lists.GetValueOrDefault(HordeNames.Qualify(body.Horde, body.Name));
+            var kept = ServiceTables.KeepSignatures(document, table, old, service => RunsAsListed(intent, old!, service));
+            list = ServiceTables.Split(document, kept, old);
+        }
+        list ??= document.List;
+        return new(intent, list.Name, list);
+    }
+
+    /// <summary>Whether the same list is stored, and applying it again would change nothing.</summary>
+    public bool ChangesNothing(Signatures signatures) =>
+        _old is not null && _old.Body.Equals(List?.Body) && signatures.CheckList(_old) is null
+        && _old.Services.All(service => RunsAsListed(_before, _old, service.Name));
+
+    /// <param name="allowsStop">Whether the list's instances may stop without a replacement.</param>
+    public InfoTransaction ToTransaction(bool allowsStop, DateTimeOffset now)
+    {
+        List<InfoWrite> writes = [new(IntentKeys.Lists + Name, List?.Document?.Raw.ToArray()), new(IntentKeys.ListsLock, [])];
+        if (List?.Table is not null || _before.RevisionOf(IntentKeys.Tables + Name) > 0)
+            writes.Add(new(IntentKeys.Tables + Name, List?.Table?.ToByteArray()));
+        if (allowsStop)
+            writes.Add(AllowStops());
+        // An order that proctor has not finished was meant for the earlier list, and must not cover this one.
+        else if (_before.StopOrders.GetValueOrDefault(OrderKey) is { } order && (order.Nodes.Count == 0 || List is null))
+            writes.Add(new(OrderKey, null));
+
+        var marks = _before.Restarts.Keys.Except(After.Services.Select(service => service.Name));
+        var cleanups = (_old?.ReleaseImages(After.Services, now) ?? []).Concat(marks.Select(it => new InfoWrite(IntentKeys.Restarts + it, null)));
+        return new([new(IntentKeys.ListsLock, _before.ListsLock)], [.. writes, .. cleanups.Take(MaxCleanups)]);
+    }
+
+    /// <summary>The write that lets proctor stop the list's instances that are out of place.</summary>
+    public InfoWrite AllowStops() => new(OrderKey, new StopOrder { Version = StopOrderRules.Version, List = Name }.ToByteArray());
+
+    private static IEnumerable<Document> DocumentsOf(AppliedList? list) => (list?.Services ?? []).Select(service => service.Sources.List!);
+
+    // After an update, a revert or a refusal, applying the same statement again is a change.
+    private static bool RunsAsListed(IntentSnapshot intent, AppliedList list, string name)
+    {
+        if (intent.Updates.GetValueOrDefault(name)?.Update is { } update
+            && (update.List == list.Document?.Hash || list.Services.Any(it => it.Name == name && it.Sources.List?.Hash == update.List)))
+        {
+            return false;
+        }
+        return intent.Rollouts.GetValueOrDefault(name)?.Record is null or { Overruled: false, Refusal: "", Requested.Artifact: "" };
+    }
+}

@@ -1,0 +1,49 @@
+using Crux.Intent.Lists;
+using Crux.Khan.Model;
+
+namespace Crux.Intent.Snapshots;
+
+/// <summary>The checks of a list that need the other lists and the manifests.</summary>
+internal static class ListChecks
+{
+    /// <summary>Why <paramref name="list"/> can't be applied with the manifests and the other lists; null if it can.</summary>
+    public static string? FindConflict(this IntentSnapshot intent, AppliedList list)
+    {
+        if (intent.Bound(list).Select(service => service.Problem).OfType<string>().FirstOrDefault() is { } problem)
+            return $"{problem}.";
+        var names = list.Services.Select(service => service.Name).ToHashSet();
+        if (intent.Services.FirstOrDefault(service => service.List != list.Name && names.Contains(service.Name)) is { } taken)
+            return $"The list '{taken.List}' already runs '{taken.Name}'. Change it there, or remove it from there first; 'crux lists {taken.List}' shows that list.";
+        var all = intent.With(list).Services.Where(service => service.Horde == list.Body.Horde).ToDictionary(service => service.Name);
+        var statements = all.Values.Select(service => service.Statement).ToList();
+        if (ServiceOrder.FindCycle(statements, service => all[service.Name].ReplacedAfter) is { } loop)
+            return $"These services list each other's addresses in files, so each restart would cause the next: {string.Join(" -> ", loop)}. Give one 'on change signal HUP' or 'on change ignore'.";
+        return ServiceOrder.FindCycle(statements) is { } cycle
+            ? $"With the other lists, these services would depend on each other: {string.Join(" -> ", cycle)}. Remove one 'nodes', 'near' or 'after'."
+            : null;
+    }
+
+    /// <summary>One warning for each service that a statement names and no list runs.</summary>
+    public static IEnumerable<string> FindDanglingNames(this IntentSnapshot intent, string horde = "")
+    {
+        var known = intent.Services.Select(service => service.Name).ToHashSet();
+        return
+            from service in intent.Services
+            where service.Horde == horde
+            from other in service.Statement.PlacedAfter().Union(service.Statement.After.Select(it => it.Service)).Union(service.Called).Append(service.Statement.Program.Envoy).OfType<string>()
+            where !known.Contains(other) && !known.Contains(HordeNames.Qualify(horde, other))
+            select $"'{service.Name}' of the list '{service.List}' depends on '{other}', which no list runs.";
+    }
+
+    /// <summary>One warning for each port of <c>uses</c> that another service has as a fixed port.</summary>
+    public static IEnumerable<string> FindPortClashes(this IntentSnapshot intent, string horde = "")
+    {
+        var owners = intent.Services.SelectMany(service => service.Statement.Program.FixedPorts.Select(port => (port, service.Name))).ToLookup(it => it.port, it => it.Name);
+        return
+            from service in intent.Services
+            where service.Horde == horde
+            from use in service.Statement.Program.Uses
+            from owner in owners[use.Address.Port].Take(1)
+            select $"'{service.Name}' uses {use.Address}, and {(ServiceNames.IsIn(horde, owner) ? $"'{owner}'" : "a service outside the horde")} has that port too. On a common node one of them may fail; give 'uses' another port.";
+    }
+}

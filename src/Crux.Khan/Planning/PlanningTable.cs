@@ -1,0 +1,77 @@
+using System.Collections.Immutable;
+using Crux.Khan.Model;
+
+namespace Crux.Khan.Planning;
+
+/// <summary>The nodes, and what each service reserves on them. It plans one service at a time, whatever the number of the others.</summary>
+public sealed class PlanningTable
+{
+    private readonly NodeTable _nodes;
+    private ImmutableSortedDictionary<string, IReadOnlyList<Reservation>> _reserved;
+    private ImmutableSortedDictionary<string, Resources> _usedByHorde;
+
+    /// <summary>A table in which nothing is reserved.</summary>
+    public PlanningTable(IReadOnlyList<PlanNode> nodes)
+    {
+        _nodes = new NodeTable(nodes);
+        _reserved = ImmutableSortedDictionary.Create<string, IReadOnlyList<Reservation>>(StringComparer.Ordinal);
+        _usedByHorde = ImmutableSortedDictionary.Create<string, Resources>(StringComparer.Ordinal);
+    }
+
+    private PlanningTable(PlanningTable other)
+    {
+        _nodes = other._nodes.Copy();
+        _reserved = other._reserved;
+        _usedByHorde = other._usedByHorde;
+    }
+
+    /// <summary>In the order of their names.</summary>
+    public IReadOnlyList<PlanNode> Nodes => _nodes.All;
+
+    /// <summary>An independent table, for trying a change.</summary>
+    public PlanningTable Copy() => new(this);
+
+    /// <summary>Null if the table lacks the node.</summary>
+    public PlanNode? Find(NodeId node) => _nodes.Has(node) ? _nodes[_nodes.IndexOf(node)] : null;
+
+    /// <summary>What a service holds now. <c>nodes(…)</c> and <c>near</c> read this too.</summary>
+    public IReadOnlyList<Reservation> ReservedBy(string service) => _reserved.GetValueOrDefault(service, []);
+
+    /// <summary>Replaces what a service holds. Reservations on unknown nodes are left out.</summary>
+    public void Reserve(string service, IEnumerable<Reservation> reservations)
+    {
+        var horde = HordeNames.HordeOf(service);
+        var used = _usedByHorde.GetValueOrDefault(horde);
+        var known = reservations.Where(it => _nodes.Has(it.Node)).ToList();
+        foreach (var (reservation, sign) in ReservedBy(service).Select(it => (it, -1)).Concat(known.Select(it => (it, 1))))
+        {
+            _nodes.Reserve(_nodes.IndexOf(reservation.Node), reservation.Program, sign);
+            used = used.Plus(reservation.Program, sign);
+        }
+        _usedByHorde = _usedByHorde.SetItem(horde, used);
+        _reserved = known.Count == 0 ? _reserved.Remove(service) : _reserved.SetItem(service, known);
+    }
+
+    /// <summary>Plans a service, and reserves the result in place of what the service held. Misplaced instances keep what they hold.</summary>
+    public ServicePlan Plan(ServiceInput input)
+    {
+        var service = input.Service;
+        input = input with { Present = [.. input.Present.Where(slot => _nodes.Has(slot.Node))] };
+        Reserve(service.Name, []);
+        var plan = new ServicePlanner(input, _nodes, NodesOf) { Room = RoomFor(input) }.Plan();
+        var planned = plan.Slots.Select(slot => new Reservation(slot.Node, service.Program));
+        Reserve(service.Name, planned.Concat(plan.Misplaced.Select(it => input.ReservationOf(it.Slot))));
+        return plan;
+    }
+
+    private IEnumerable<int> NodesOf(string service) => ReservedBy(service).Select(it => _nodes.IndexOf(it.Node));
+
+    private int RoomFor(ServiceInput input)
+    {
+        if (input.Service.Quota is not { } quota)
+            return int.MaxValue;
+        var used = _usedByHorde.GetValueOrDefault(HordeNames.HordeOf(input.Service.Name));
+        // A lowered quota must not keep a running instance from moving.
+        return Math.Max(input.Present.DistinctBy(slot => slot.Index).Count(), quota.RoomFor(input.Service.Program, used));
+    }
+}

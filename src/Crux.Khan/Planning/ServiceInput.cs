@@ -1,0 +1,25 @@
+using Crux.Khan.Model;
+
+namespace Crux.Khan.Planning;
+
+/// <summary>What the plan of one service depends on, besides the nodes and the other services.</summary>
+/// <param name="Present">Where its instances are now. Of several slots with one index, the first that is still allowed is kept.</param>
+public sealed record ServiceInput(Service Service, IReadOnlyList<Slot> Present)
+{
+    /// <summary>What the present instances of an earlier statement reserve. The others reserve what the statement says.</summary>
+    public IReadOnlyDictionary<Slot, ProgramSettings> Outdated { get; init; } = new Dictionary<Slot, ProgramSettings>();
+
+    /// <summary>Nodes that recently refused the service, and get no new instance of it for now.</summary>
+    public IReadOnlyList<(NodeId Node, string Reason)> Refusals { get; init; } = [];
+
+    /// <summary>Instances that a volume binds to one node, which may be missing, each with the reason in words.</summary>
+    public IReadOnlyList<(Slot Slot, string Rule)> Bound { get; init; } = [];
+
+    /// <summary>How many instances may be moved only because another node is better.</summary>
+    public int MaxRebalanceMoves { get; init; }
+
+    /// <summary>What the present instances reserve, one for each index.</summary>
+    public IReadOnlyList<Reservation> Reserved => [.. Present.DistinctBy(slot => slot.Index).Select(ReservationOf)];
+
+    internal Reservation ReservationOf(Slot slot) => new(slot.Node, Outdated.GetValueOrDefault(slot, Service.Program));
+}

@@ -1,0 +1,87 @@
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
+using Crux.Node.Systems;
+using Crux.Scheduling;
+using Crux.Scheduling.Changes;
+using Crux.Store;
+
+namespace Crux.Placement.Operations;
+
+/// <summary>Applies and deletes lists. It needs the keepers, and asks proctor what a change would stop if proctor answers.</summary>
+internal sealed class ListWriter(NodeContext node, IntentReader reader)
+{
+    /// <summary>How often a change is tried again when another operator changed a list at the same time.</summary>
+    private const int MaxAttempts = 32;
+
+    private readonly IGroupInfo _store = node.Get<IGroupInfo>();
+
+    public Task<IntentReply> ApplyAsync(ApplyRequest request, CancellationToken cancellationToken)
+    {
+        var document = new Document(request.Document.ToByteArray());
+        return RepeatAsync(intent => TryApplyAsync(document, request, intent, cancellationToken), cancellationToken);
+    }
+
+    public Task<IntentReply> DeleteAsync(string name, CancellationToken cancellationToken) => RepeatAsync(
+        intent => intent.Lists.ContainsKey(name)
+            ? TryCommitAsync(ListChange.Delete(intent, name), allowsStop: false, [], cancellationToken)
+            : throw PlacementFault.Refused($"There is no list '{name}'. 'crux lists' shows them."),
+        cancellationToken);
+
+    private async Task<IntentReply> RepeatAsync(Func<IntentSnapshot, Task<IntentReply?>> change, CancellationToken cancellationToken)
+    {
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            if (await change(await reader.ReadAsync(cancellationToken)) is { } reply)
+                return reply;
+        }
+        throw PlacementFault.Refused("Other lists kept changing, so this one was not written. Try again.");
+    }
+
+    // Null if another change came first.
+    private async Task<IntentReply?> TryApplyAsync(Document document, ApplyRequest request, IntentSnapshot intent, CancellationToken cancellationToken)
+    {
+        var signatures = Signatures.Of(node).With(intent.Hordes);
+        var change = ListChange.Apply(intent, document, request.Table);
+        var list = change.List!;
+        if ((signatures.CheckList(list) ?? change.ChangedDocuments.Select(it => signatures.CheckList(it.List)).FirstOrDefault(it => it is not null)) is { } problem)
+        {
+            var operators = list.Body.Horde.Length > 0 ? "crux horde operator list" : "crux operator list";
+            throw PlacementFault.Refused($"The list is refused: {problem}. See '{operators}' for who may apply lists.");
+        }
+        if (intent.FindConflict(list) is { } conflict)
+            throw PlacementFault.Refused(conflict);
+        if (await new HordeAdmission(node).TryAdmitAsync(list, intent, cancellationToken) is not { } warnings)
+            return null;
+
+        if (change.ChangesNothing(signatures))
+        {
+            // The flag is a request by itself: it stops what is out of place already.
+            var revision = request.AllowStop ? (await _store.CommitAsync(new([], [change.AllowStops()]), cancellationToken)).Revision : 0;
+            var dangling = intent.FindDanglingNames(list.Body.Horde);
+            return new IntentReply { Revision = Math.Max(revision, intent.Lists[list.Name].Revision), Warnings = { warnings, dangling } };
+        }
+        if (intent.Lists.ContainsKey(list.Name))
+            warnings.AddRange(await CheckStopsAsync(change, request.AllowStop, cancellationToken));
+        return await TryCommitAsync(change, request.AllowStop, warnings, cancellationToken);
+    }
+
+    // Proctor checks again when it takes the change, so a list that passes here unchecked still stops nothing.
+    private async Task<IEnumerable<string>> CheckStopsAsync(ListChange change, bool allowsStop, CancellationToken cancellationToken)
+    {
+        var query = new StopQuery { Lists = { change.ChangedDocuments.Select(Document.BytesOf) }, DroppedServices = { change.Dropped } };
+        var reply = await new ProctorQueries(node).CheckStopsAsync(query, cancellationToken);
+        if (reply.Stops.Count > 0)
+            return allowsStop ? [$"This stops {StopText.Describe(reply.Stops)}"] : throw PlacementFault.WouldStop(StopText.Unchanged(reply.Stops));
+        if (reply.Unavailable.Length == 0 || allowsStop)
+            return [];
+        var outcome = reply.IsUnguarded ? "" : " If it would, proctor refuses it later, and 'crux ps' says so.";
+        return [$"Proctor has not checked whether this change stops instances without a replacement, because {reply.Unavailable}.{outcome}"];
+    }
+
+    private async Task<IntentReply?> TryCommitAsync(ListChange change, bool allowsStop, List<string> warnings, CancellationToken cancellationToken)
+    {
+        var outcome = await _store.CommitAsync(change.ToTransaction(allowsStop, node.Clock.Time.GetUtcNow()), cancellationToken);
+        var dangling = change.After.FindDanglingNames(HordeNames.HordeOf(change.Name));
+        return outcome.Succeeded ? new IntentReply { Changed = true, Revision = outcome.Revision, Warnings = { warnings, dangling } } : null;
+    }
+}

@@ -1,0 +1,46 @@
+using Crux.Node.Systems;
+using Crux.Placement.Dean;
+using Crux.Scheduling;
+using Crux.Services.Operator;
+using Crux.Store;
+
+namespace Crux.Placement.Operations;
+
+/// <summary>What <c>crux doctor</c> says about proctor.</summary>
+internal static class ProctorFindings
+{
+    /// <summary>The doctor gives each system three seconds.</summary>
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(2.5);
+
+    /// <summary>Proctor looks for work twice a second, and a step takes a fraction of that.</summary>
+    private static readonly TimeSpan MaxSnapshotAge = TimeSpan.FromSeconds(10);
+
+    public static async Task<IReadOnlyList<Finding>> ListAsync(NodeContext node, CancellationToken cancellationToken)
+    {
+        // Without a store or a leader there is no proctor, and other findings say why.
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var isCreated = node.Get<IGroupInfo>().WhenCreatedAsync(limit.Token).IsCompletedSuccessfully;
+        await limit.CancelAsync();
+        if (!isCreated || ProctorLink.LeaderOf(node.View.Current) is not { } leader)
+            return [];
+        // A leader of release 0.2.0 knows no summary, and no service has this name.
+        var request = new StateRequest { OnlySummary = true, Service = "-" };
+        return [.. Of(await new ProctorQueries(node).GetStateAsync(request, cancellationToken, Limit), leader.Name)];
+    }
+
+    public static IEnumerable<Finding> Of(PlacementState state, string leader)
+    {
+        var restart = $"See 'journalctl -u fulcrum' on {leader}. Restarting fulcrum there stops no instance.";
+        List<Finding> troubles = [];
+        if (state.Unavailable.Length > 0)
+            troubles.Add(new("proctor-unavailable", true, "Proctor does not answer, so nothing is placed or replaced.", state.Unavailable));
+        if (state.SnapshotAgeMs > MaxSnapshotAge.TotalMilliseconds)
+            troubles.Add(new("proctor-stalled", true, $"Proctor on {leader} has not finished a step for {state.SnapshotAgeMs / 1_000} s.", restart));
+        if (state.Hold is { } hold)
+            troubles.Add(new("proctor-hold", true, $"Proctor is on hold. {hold.Reason}", "See 'crux hold'."));
+        if (state.StoreProblem.Length > 0)
+            troubles.Add(new("proctor-store", true, "Proctor can't store its decisions, so changes wait.", state.StoreProblem));
+        var nodes = state.Nodes == 1 ? "1 node" : $"{state.Nodes} nodes";
+        return troubles.Count > 0 ? troubles : [new("proctor", false, $"Proctor runs on {leader}, and knows {nodes}.", "")];
+    }
+}

@@ -1,0 +1,124 @@
+using Crux.Node.Systems;
+using Crux.Scheduling;
+using Crux.Scheduling.Leases;
+using Crux.Scheduling.Links;
+using Crux.Scheduling.Proctor;
+using Grpc.Core;
+
+namespace Crux.Placement.Proctor;
+
+/// <summary>Proctor's end of the deans' streams. It answers leases at once, and keeps each dean's newest report for the next step.</summary>
+/// <remarks>Thread-safe. Its lock is never held during a step.</remarks>
+internal sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeContext node, Wakeup planner)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<NodeId, DeanConnection> _deans = [];
+    private Dictionary<NodeId, DeanNews> _news = [];
+    private Notice _notice = new();
+    private volatile ProctorSnapshot _snapshot = snapshot;
+    private bool _isClosed;
+
+    /// <summary>The state after the last step.</summary>
+    public ProctorSnapshot Snapshot => _snapshot;
+
+    /// <summary>Serves one dean's stream until either side ends it.</summary>
+    public async Task AttendAsync(
+        NodeId dean, IAsyncStreamReader<DeanReport> reports, IAsyncStreamWriter<ProctorMessage> messages, CancellationToken cancellationToken)
+    {
+        var connection = new DeanConnection(node.Clock.Time);
+        lock (_gate)
+        {
+            if (_isClosed)
+                return;
+            Drop(dean);
+            _deans[dean] = connection;
+        }
+        try
+        {
+            await Loops.UntilFirstEndsAsync(cancellationToken, token => connection.WriteAsync(messages, token), ReadAsync);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                if (_deans.GetValueOrDefault(dean) == connection)
+                    Drop(dean);
+            }
+        }
+
+        async Task ReadAsync(CancellationToken token)
+        {
+            var codec = new ReportCodec();
+            while (await reports.MoveNext(token))
+                Receive(dean, connection, codec.Decode(reports.Current) ?? throw PlacementFault.Refused("The report is incomplete."));
+        }
+    }
+
+    /// <summary>Ends the streams of the nodes that are not alive, and returns what has happened since the last call.</summary>
+    public Dictionary<NodeId, DeanNews> TakeNews(Func<NodeId, bool> isAlive)
+    {
+        lock (_gate)
+        {
+            foreach (var gone in _deans.Keys.Where(dean => !isAlive(dean)).ToList())
+                Drop(gone);
+            return Interlocked.Exchange(ref _news, []);
+        }
+    }
+
+    public void Publish(ProctorStep step)
+    {
+        var notice = new Notice { Warnings = { step.Snapshot.Warnings } };
+        lock (_gate)
+        {
+            // Before the shares, because a dean that has one asks for its secrets and leases, and the snapshot answers that.
+            _snapshot = step.Snapshot;
+            if (step.Snapshot.IsFirstProctor)
+                leases.InheritNothing();
+            foreach (var (dean, share) in step.Shares)
+                _deans.GetValueOrDefault(dean)?.Send(share);
+            foreach (var connection in notice.Equals(_notice) ? [] : _deans.Values.AsEnumerable())
+                connection.Send(notice);
+            _notice = notice;
+        }
+    }
+
+    public void Close()
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+            foreach (var connection in _deans.Values)
+                connection.Close();
+        }
+    }
+
+    private void Receive(NodeId dean, DeanConnection connection, DeanReport report)
+    {
+        lock (_gate)
+        {
+            if (_deans.GetValueOrDefault(dean) != connection)
+                return;
+            var isFirst = connection.Level is null;
+            connection.Level = report.Level;
+            if (isFirst)
+                connection.Send(_notice);
+            _news[dean] = new DeanNews(report, isFirst || _news.GetValueOrDefault(dean).IsFirst, IsGone: false);
+
+            // A paused node still sees itself lead when it goes on; the leader's lease tells the truth.
+            var now = node.Clock.Now();
+            var ids = leases.Grant(dean, report, _snapshot.Situation.Book.Nodes.GetValueOrDefault(dean), now < node.View.FencedUntil, now);
+            if (ids.Count > 0)
+                connection.Send(new LeaseGrant { SentTicks = report.SentTicks, Ids = { ids } });
+        }
+        planner.Set();
+    }
+
+    private void Drop(NodeId dean)
+    {
+        if (!_deans.Remove(dean, out var connection))
+            return;
+        connection.Close();
+        _news[dean] = _news.GetValueOrDefault(dean) with { IsGone = true };
+        planner.Set();
+    }
+}

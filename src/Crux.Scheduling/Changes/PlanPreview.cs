@@ -1,0 +1,134 @@
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
+using Crux.Khan.Planning;
+using Crux.Scheduling.Holds;
+using Crux.Scheduling.Jobs;
+using Crux.Scheduling.Nodes;
+
+namespace Crux.Scheduling.Changes;
+
+/// <summary>What a changed list, lost nodes or the end of a hold would do, for <c>crux plan</c>, <c>whatif</c> and <c>hold</c>.</summary>
+internal sealed class PlanPreview
+{
+    /// <summary>Steps named for one service; the totals count all.</summary>
+    private const int MaxSteps = 100;
+
+    private readonly Situation _situation;
+    private readonly PreviewRequest _request;
+    private readonly IntentSnapshot _intent;
+    private readonly AppliedList? _list;
+    private readonly Dictionary<string, ListedService> _before, _after;
+
+    /// <exception cref="RefusalException">The list could not be applied.</exception>
+    public PlanPreview(Situation situation, PreviewRequest request)
+    {
+        _situation = situation with { Restraint = Restraint.None };
+        _request = request;
+        _intent = situation.Intent;
+        _before = _after = situation.Catalog.Effective.ToDictionary(service => service.Name);
+        if (request.List is null)
+            return;
+
+        var list = _list = AppliedList.Of(request.List);
+        if ((list.Problem is { } problem ? $"The list can't be used: {problem}." : _intent.FindConflict(list)) is { } refusal)
+            throw new RefusalException(refusal);
+        var others = _before.Values.Where(service => service.List != list.Name);
+        _after = _intent.Bound(list).UnionBy(others, service => service.Name).ToDictionary(service => service.Name);
+        _intent = _intent.With(list);
+    }
+
+    private string Horde => _request.List?.Horde ?? _request.Horde;
+
+    /// <exception cref="RefusalException">No node matches the lost ones.</exception>
+    public PreviewReply Compute()
+    {
+        var nodes = _situation.PlanNodes();
+        var isLost = nodes.ToLookup(node => _request.LostKey.Length > 0 && node.ValueOf(_request.LostKey) == _request.LostValue);
+        if (_request.LostKey.Length > 0 && !isLost.Contains(true))
+            throw new RefusalException($"No node matches {_request.LostKey} '{_request.LostValue}'. 'crux members --attributes' lists the nodes.");
+
+        var table = _situation.NewTable([.. isLost[false]]);
+        var trial = new ChangeTrial(_situation, table);
+        var unlisted = _request.Release ? _situation.Book.Services.Where(name => !_situation.Catalog.Services.ContainsKey(name)).ToList() : [];
+        trial.Drop(_before.Keys.Except(_after.Keys).Concat(unlisted));
+        var verdicts = trial.Judge([.. _after.Values.Where(service => service.List == _list?.Name)], pending: []);
+        var plans = _situation.PlanAll(table, _after.Values);
+
+        var reply = new PreviewReply
+        {
+            Nodes = (uint)table.Nodes.Count,
+            LostNodes = { isLost[true].Select(node => node.Name).Order(StringComparer.Ordinal) },
+            Warnings = { _intent.FindDanglingNames(Horde), _intent.FindPortClashes(Horde), verdicts.SelectMany(it => WarningsOf(it, table)) },
+            Admission = AdmissionPreview.Judge(_situation, Horde, _list, _request.Revert, nodes),
+            ListsRevision = _intent.ListsLock,
+            Stops = { verdicts.Select(verdict => verdict.Stop).OfType<UnreplacedStop>() },
+        };
+        var shrinking = verdicts.Where(verdict => verdict.Shrinks).Select(verdict => verdict.Service.Name).ToHashSet();
+        var names = _before.Keys.Union(_after.Keys).Union(unlisted).Where(name => ServiceNames.IsIn(Horde, name));
+        foreach (var name in names.Order(StringComparer.Ordinal))
+            AddChange(reply, name, plans.GetValueOrDefault(name), table, shrinking.Contains(name));
+        return reply;
+    }
+
+    private IEnumerable<string> WarningsOf(ChangeVerdict verdict, PlanningTable table)
+    {
+        var service = verdict.Service;
+        if (service.IsJob || verdict.Stop is not null || !_before.TryGetValue(service.Name, out var old) || old.Digest == service.Digest)
+            return [];
+        // Not the verdict's own problem, because the list of a preview is not signed.
+        var misfit = Fit.FindWrongArch(service, verdict.Plan, table) ?? verdict.Shortage;
+        return misfit is null ? [] : [$"The change of {service.Name} would be refused: {misfit}."];
+    }
+
+    private void AddChange(PreviewReply reply, string name, ServicePlan? plan, PlanningTable table, bool shrinks)
+    {
+        var service = _after.GetValueOrDefault(name);
+        var steps = Steps(service, plan, _situation.Book.InstancesOf(name), shrinks).OrderBy(step => step.Index).ToList();
+        var isAsked = _list is null || service?.List == _list.Name;
+        // The list's scheduled jobs start nothing now, but must have a node when their time comes.
+        if (service is { Statement.Schedule: not null } && service.List == _list?.Name && _situation.IsIdle(service))
+            plan = table.Copy().Plan(_situation.InputFor(service) with { Service = _situation.Confine(service.Statement) });
+        var change = new ServiceChange
+        {
+            Name = name,
+            Before = { _before.GetValueOrDefault(name)?.Lines ?? [] },
+            After = { service?.Lines ?? [] },
+            Wanted = plan?.Wanted ?? 0,
+            Unplaced = plan?.Unplaced ?? 0,
+            Rules = { plan?.Rules.Select(rule => new RuleEffect { Rule = rule.Rule, Removed = rule.Removed }) ?? [] },
+            Totals = { steps.CountBy(step => step.Action).ToDictionary() },
+            Steps = { steps.Take(MaxSteps) },
+        };
+        if (isAsked && plan is { Wanted: 0, Service.Max: > 0 })
+        {
+            var needs = plan.Rules.Where(rule => rule.Removed > 0 && plan.Service.Needs.Any(need => need.Text == rule.Rule));
+            reply.Warnings.AddRange(needs.Select(rule => $"{name} would run nowhere: {rule.Rule}."));
+        }
+        if (steps.Count > 0 || !change.Before.Equals(change.After) || (change.Unplaced > 0 && isAsked))
+            reply.Services.Add(change);
+    }
+
+    private IEnumerable<PlanStep> Steps(ListedService? service, ServicePlan? plan, List<PlacedInstance> instances, bool shrinks)
+    {
+        var byIndex = instances.ToLookup(instance => instance.Assignment.Index);
+        var run = JobCalendar.CurrentOf(_intent.Jobs.GetValueOrDefault(service?.Name ?? ""));
+        foreach (var slot in plan?.Slots ?? [])
+        {
+            var there = byIndex[slot.Index].Where(instance => instance.Node == slot.Node).ToList();
+            var isJob = service!.IsJob;
+            if (there.Exists(it => isJob ? it.Assignment.Run == run?.StartedUnixMs : it.Assignment.Digest == service.Digest))
+                continue;
+            var old = isJob ? null : there.FirstOrDefault() ?? byIndex[slot.Index].FirstOrDefault();
+            var action = isJob && _request.Release ? "run" : old is null ? "start" : there.Count > 0 ? "replace" : "move";
+            yield return new PlanStep { Action = action, Index = slot.Index, From = old is null ? "" : NameOf(old.Node), To = NameOf(slot.Node) };
+        }
+
+        // What only the nodes have put out of place stays, unless its own node is lost.
+        var staying = shrinks ? [] : plan?.Misplaced.Where(it => it.Kind != MisplacementKind.LeftBehind).Select(it => it.Slot.Index) ?? [];
+        foreach (var surplus in byIndex.ExceptBy((plan?.Slots ?? []).Select(slot => slot.Index).Concat(staying), group => group.Key))
+            yield return new PlanStep { Action = "stop", Index = surplus.Key, From = NameOf(surplus.First().Node) };
+    }
+
+    private string NameOf(NodeId node) => _situation.Book.Nodes[node].Inventory.Name;
+}

@@ -1,0 +1,94 @@
+using Crux.Intent.Hordes;
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
+using Crux.Khan.Model;
+using Crux.Khan.Planning;
+using Crux.Scheduling.Holds;
+using Crux.Scheduling.Jobs;
+using Crux.Scheduling.Nodes;
+using Crux.Scheduling.Volumes;
+
+namespace Crux.Scheduling.Changes;
+
+/// <summary>What proctor knows at one step, and the planner's input that follows from it.</summary>
+internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refusals, Instant Now, long NowUnixMs)
+{
+    public IReadOnlyList<Absence> Absent { get; init; } = [];
+
+    public Restraint Restraint { get; init; }
+
+    /// <summary>When the hold for missing nodes began; 0 if there is none.</summary>
+    public long HeldSinceUnixMs { get; init; }
+
+    /// <summary>Other hordes than the stored ones, for trying a change.</summary>
+    public HordeBook? TriedHordes { get; init; }
+
+    public IntentSnapshot Intent => Catalog.Intent;
+
+    /// <summary>The services that a list, a node or a binding knows of.</summary>
+    public IEnumerable<string> Names => Catalog.Services.Keys.Union(Book.Services).Union(Intent.VolumeIds.Keys);
+
+    private HordeMap Hordes => (TriedHordes ?? Intent.Hordes).Map;
+
+    /// <summary>What instances hold, one for each index.</summary>
+    public static IEnumerable<Reservation> ReservedBy(IEnumerable<PlacedInstance> instances) =>
+        instances.DistinctBy(instance => instance.Assignment.Index).Select(instance => new Reservation(instance.Node, instance.Reserved));
+
+    public List<PlanNode> PlanNodes() =>
+        [.. Book.Nodes.Values.Select(node => node.ForPlanner(Intent.Drains.ContainsKey(node.Id), Hordes.AttributesOf(node.Id)))];
+
+    /// <summary>A table in which what runs has reserved its resources, so that no service can push out another.</summary>
+    public PlanningTable NewTable(IReadOnlyList<PlanNode> nodes)
+    {
+        var table = new PlanningTable(nodes);
+        foreach (var name in Book.Services)
+            table.Reserve(name, ReservedBy(Book.InstancesOf(name)));
+        return table;
+    }
+
+    /// <summary>Plans these services in the order of their dependencies.</summary>
+    public Dictionary<string, ServicePlan> PlanAll(PlanningTable table, IEnumerable<ListedService> services)
+    {
+        var byName = services.ToDictionary(service => service.Name);
+        var ordered = ServiceOrder.ForPlanning([.. byName.Values.Select(service => service.Statement)]);
+        return ordered.ToDictionary(service => service.Name, service => table.Plan(InputFor(byName[service.Name])));
+    }
+
+    public VolumeBook VolumesOf(string service) => new(service, Intent, Book, Absent);
+
+    public ServiceInput InputFor(ListedService service) => InputFor(service, Book.InstancesOf(service.Name), VolumesOf(service.Name));
+
+    /// <param name="instances">The newest first.</param>
+    public ServiceInput InputFor(ListedService service, IReadOnlyList<PlacedInstance> instances, VolumeBook volumes)
+    {
+        var preferred = instances.OrderBy(instance => (instance.Assignment.Digest != service.Digest, GivesWay(instance))).ToList();
+        var outdated = preferred.DistinctBy(instance => instance.Slot).Where(instance => instance.Assignment.Digest != service.Digest);
+        return new ServiceInput(Confine(StatementOf(service)), [.. preferred.Select(instance => instance.Slot)])
+        {
+            Outdated = outdated.ToDictionary(instance => instance.Slot, instance => instance.Reserved),
+            Refusals = Refusals.Active(service.Name, Now),
+            Bound = volumes.Bound,
+        };
+    }
+
+    /// <summary>A statement with the nodes and the quota of its horde.</summary>
+    public Service Confine(Service statement) => Hordes.Confine(statement);
+
+    /// <summary>Whether it is a job between two runs, which reserves nothing.</summary>
+    public bool IsIdle(ListedService service) =>
+        service.IsJob && JobCalendar.CurrentOf(JobCalendar.Advance(service, Intent, NowUnixMs, JobCalendar.MayBegin(service, Restraint)).Record) is null;
+
+    // Of two instances of one index the newer stays, with two exceptions.
+    // To replace an exclusive instance interrupts its service, so the one that has the lease stays. And a stand-in makes room again.
+    private static bool GivesWay(PlacedInstance instance) =>
+        instance.Assignment.Exclusive ? instance.Report is not { Status.Pid: not 0 } : instance.Assignment.StandIn;
+
+    private Service StatementOf(ListedService service)
+    {
+        var statement = service.Statement;
+        if (IsIdle(service))
+            return statement with { On = null, Min = 0, Max = 0 };
+        var least = service.IsJob ? JobCalendar.LeastOf(service, Intent, Absent) : 0;
+        return least == 0 ? statement : statement with { Min = Math.Max(statement.Min, least), Max = Math.Max(statement.Max, least) };
+    }
+}

@@ -1,0 +1,84 @@
+using Crux.Intent;
+using Crux.Intent.Hordes;
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
+using Crux.Khan;
+using Crux.Khan.Planning;
+using Crux.Scheduling.Holds;
+using Crux.Scheduling.Nodes;
+
+namespace Crux.Scheduling.Changes;
+
+/// <summary>Answers a <see cref="StopQuery"/>: what a change that is not made yet would stop without a replacement.</summary>
+internal static class StopCheck
+{
+    /// <param name="table">Proctor's table at the same step. It is not changed.</param>
+    public static StopReply Answer(StopQuery query, Situation situation, PlanningTable table)
+    {
+        if (situation.Restraint == Restraint.Starting)
+            return new StopReply { Unavailable = "it has just started, and waits for the nodes to report" };
+        var changesNodes = query.HordeRecords.Count > 0 || query.NodeId.Length == NodeId.SizeBytes;
+        return new StopReply { Stops = { changesNodes ? OfNodes(query, situation) : OfServices(query, situation, table) } };
+    }
+
+    private static IEnumerable<UnreplacedStop> OfServices(StopQuery query, Situation situation, PlanningTable table)
+    {
+        var listed = query.Lists.SelectMany(raw => situation.Intent.Bound(new Document(raw.Memory).List));
+        var changed = listed.Concat(WithManifest(Document.Of(query.Manifest), situation.Catalog)).Where(service => service.Problem is null);
+        var trial = new ChangeTrial(situation, table.Copy());
+        trial.Drop(query.DroppedServices);
+        return trial.Judge([.. changed.DistinctBy(service => service.Name)], pending: []).Select(verdict => verdict.Stop).OfType<UnreplacedStop>();
+    }
+
+    // After a revert or a refusal, a manifest applies to the version that stayed.
+    private static IEnumerable<ListedService> WithManifest(Document? manifest, Catalog catalog)
+    {
+        if (manifest?.Manifest is not { } read || catalog.Services.GetValueOrDefault(read.App)?.Effective is not { ReadsManifest: true } present)
+            return [];
+        var listed = present.Sources.List!.List.Services.First(service => service.Name == present.Name);
+        return [listed.With(present.Sources.Artifact, manifest)];
+    }
+
+    private static IEnumerable<UnreplacedStop> OfNodes(StopQuery query, Situation situation)
+    {
+        var hordes = query.HordeRecords.Aggregate(
+            situation.Intent.Hordes, (book, record) => book.With(HordeKeys.Of(record), record.Delete ? null : SignedBodies.Unsigned(record), 0));
+        var changed = situation with { TriedHordes = hordes, Book = WithAttributes(query, situation.Book) };
+        var services = situation.Catalog.Effective.Where(service => !service.IsJob).ToList();
+        var table = changed.NewTable(changed.PlanNodes());
+        var before = situation.PlanAll(situation.NewTable(situation.PlanNodes()), services);
+        var after = changed.PlanAll(table, services);
+
+        var advice = query.HordeRecords.SelectMany(record => AdviceOn(record, hordes, table.Nodes)).ToList();
+        foreach (var name in services.Select(service => service.Name))
+        {
+            var misplaced = UnreplacedStops.NewlyMisplaced(before[name], after[name]);
+            if (misplaced.Count == 0 || UnreplacedStops.Describe(misplaced, situation.Book.InstancesOf(name), table) is not { } stop)
+                continue;
+            stop.Advice.AddRange(advice.Concat(RuleAdvice.For(after[name].Service, table.Nodes, situation.Catalog.Services.Keys)));
+            yield return stop;
+        }
+    }
+
+    // A horde's set sees only assigned attributes.
+    private static IEnumerable<string> AdviceOn(HordeRecord record, HordeBook hordes, IReadOnlyList<PlanNode> nodes)
+    {
+        if (record.Settings is null || !NodeFilter.TryRead(record.Settings.Nodes, out var filter, out _))
+            return [];
+        return RuleAdvice.For(filter, [.. nodes.Select(node => node with { Attributes = hordes.Map.AttributesOf(node.Id) })]);
+    }
+
+    private static NodeBook WithAttributes(StopQuery query, NodeBook book)
+    {
+        if (query.NodeId.Length != NodeId.SizeBytes || book.Nodes.GetValueOrDefault(NodeId.Read(query.NodeId.Span)) is not { } node)
+            return book;
+        var report = node.Report.Clone();
+        foreach (var key in query.UnsetAttributes)
+            report.Inventory.Attributes.Remove(key);
+        foreach (var (key, value) in query.SetAttributes)
+            report.Inventory.Attributes[key] = value;
+        var changed = book.Copy();
+        changed.Take(node.Id, report, new HashSet<string>());
+        return changed;
+    }
+}

@@ -1,0 +1,97 @@
+using Crux.Intent;
+using Crux.Intent.Snapshots;
+using Crux.Scheduling.Nodes;
+using Crux.Store;
+using Google.Protobuf;
+
+namespace Crux.Scheduling.Holds;
+
+/// <summary>Which nodes proctor expects, and which of them are absent. A node is expected from its first report until it is forgotten.</summary>
+internal sealed class ExpectedNodes
+{
+    public const uint Version = 1;
+
+    /// <summary>Outside a hold, a lost node counts as missing for this long. Failures that lie further apart never add up to a hold.</summary>
+    private static readonly TimeSpan MissingFor = TimeSpan.FromMinutes(1);
+
+    private readonly SortedDictionary<NodeId, Absence> _absent = [];
+    private IntentSnapshot _intent = new();
+    private bool _isChanged = true;
+
+    /// <summary>The same list until something in it changes.</summary>
+    public IReadOnlyList<Absence> Absent { get; private set; } = [];
+
+    /// <summary>The absent nodes that a hold would wait for: they may have had work, and nobody has given up on them.</summary>
+    public IReadOnlyList<Absence> Awaited { get; private set; } = [];
+
+    /// <summary>What group info has yet to take.</summary>
+    public IReadOnlyList<InfoWrite> Writes { get; private set; } = [];
+
+    /// <summary>When <see cref="GiveUpOverdue"/> has something to do.</summary>
+    public Instant Due => Awaited.Count == 0 ? Instant.Never : Awaited.Min(it => it.Since) + MissingFor;
+
+    /// <summary>Call it when a node has come, or has a new name.</summary>
+    public void Review() => _isChanged = true;
+
+    public void Lose(NodeRecord node, Instant now)
+    {
+        var lists = node.Instances.Values.Where(it => !it.HasExited).Select(it => (it.Assignment ?? it.Origin)?.List).OfType<string>();
+        var record = new ExpectedNode { Version = Version, Name = node.Inventory.Name, ListsKnown = true };
+        record.Lists.AddRange(lists.Distinct().Order(StringComparer.Ordinal));
+        _absent[node.Id] = new Absence(node.Id, record, now, _intent.Nodes.ContainsKey(node.Id));
+        _isChanged = true;
+    }
+
+    public void GiveUpOverdue(Instant now) => GiveUp(Awaited.Where(it => now >= it.Since + MissingFor));
+
+    public void GiveUp(IEnumerable<Absence> nodes)
+    {
+        foreach (var absence in nodes)
+        {
+            _absent[absence.Node] = _absent[absence.Node] with { Record = new(absence.Record) { GivenUp = true } };
+            _isChanged = true;
+        }
+    }
+
+    public void Update(IntentSnapshot intent, NodeBook book, Instant now)
+    {
+        _isChanged |= intent.Nodes != _intent.Nodes || intent.Drains != _intent.Drains || intent.Lists.IsEmpty != _intent.Lists.IsEmpty;
+        _intent = intent;
+        if (!_isChanged)
+            return;
+        _isChanged = false;
+
+        foreach (var absence in _absent.Values.ToList())
+        {
+            var isStored = intent.Nodes.ContainsKey(absence.Node);
+            if (book.Nodes.ContainsKey(absence.Node) || (!isStored && (absence.WasStored || intent.Lists.IsEmpty)))
+                _absent.Remove(absence.Node);
+            else if (isStored && !absence.WasStored)
+                _absent[absence.Node] = absence with { WasStored = true };
+        }
+        foreach (var (id, stored) in intent.Nodes.Where(it => !book.Nodes.ContainsKey(it.Key) && !_absent.ContainsKey(it.Key)))
+        {
+            var isUnheard = stored.Unheard || (!stored.GivenUp && intent.IsRestored(IntentKeys.Nodes + id));
+            _absent[id] = new Absence(id, new(stored) { Unheard = isUnheard }, now, WasStored: true);
+        }
+
+        Absent = Absent.SequenceEqual(_absent.Values) ? Absent : [.. _absent.Values];
+        Awaited = [.. Absent.Where(it => it.Record is { GivenUp: false } and not { ListsKnown: true, Lists.Count: 0 } && !IsDrained(it))];
+        Writes = intent.Lists.IsEmpty ? [] : [.. FindWrites(book)];
+
+        bool IsDrained(Absence absence) => intent.Drains.ContainsKey(absence.Node);
+    }
+
+    private IEnumerable<InfoWrite> FindWrites(NodeBook book)
+    {
+        var present = book.Nodes.Values.Select(node => (node.Id, Record: new ExpectedNode { Version = Version, Name = node.Inventory.Name }));
+        foreach (var (id, record) in present.Concat(Absent.Select(it => (it.Node, it.Record))))
+        {
+            var key = IntentKeys.Nodes + id;
+            var stored = _intent.Nodes.GetValueOrDefault(id);
+            // A restored record is written again, so that the next proctor knows that the node has been heard.
+            if (stored is null or { Version: <= Version } && (!record.Equals(stored) || _intent.IsRestored(key)))
+                yield return new(key, record.ToByteArray());
+        }
+    }
+}

@@ -1,0 +1,101 @@
+using Crux.Intent.Snapshots;
+using Crux.Scheduling.Nodes;
+using Crux.Store;
+
+namespace Crux.Scheduling.Holds;
+
+/// <summary>Decides how far proctor holds back: at its start, while nodes are missing, and while the store is in doubt.</summary>
+internal sealed class HoldBoard
+{
+    private readonly ulong _epoch;
+    private readonly Instant _began;
+    private readonly NodeHold _nodes;
+    private readonly StoreHold _store = new();
+    private Instant _lastArrival, _startEnds;
+    private bool _isStarting = true;
+
+    public HoldBoard(ulong epoch, Instant began)
+    {
+        _epoch = epoch;
+        _began = _lastArrival = _startEnds = began;
+        _nodes = new NodeHold(Expected);
+    }
+
+    public ExpectedNodes Expected { get; } = new();
+
+    public Restraint Restraint { get; private set; } = Restraint.Starting;
+
+    /// <summary>When the hold for missing nodes began; 0 if there is none.</summary>
+    public long HeldSinceUnixMs => _nodes.Current?.SinceUnixMs ?? 0;
+
+    public Instant Due => _isStarting ? _startEnds : _nodes.Due;
+
+    /// <summary>Call it with the first report of a node that is not in the book.</summary>
+    public void Meet(DeanReport report, IntentSnapshot intent, Instant now, long nowUnixMs)
+    {
+        _lastArrival = now;
+        _store.Meet(report, intent, nowUnixMs);
+        Expected.Review();
+    }
+
+    /// <summary>Call it after every change of group info.</summary>
+    public void Observe(IntentSnapshot intent, Instant now)
+    {
+        _store.Observe(intent);
+        _nodes.Observe(intent, now);
+    }
+
+    /// <param name="members">How many nodes the flock sees alive.</param>
+    public void Update(IntentSnapshot intent, NodeBook book, int members, Instant now, long nowUnixMs)
+    {
+        var haveAllReported = book.Nodes.Count >= members;
+        _startEnds = EndOfStart(haveAllReported);
+        _isStarting &= now < _startEnds;
+        Expected.Update(intent, book, now);
+        if (!_isStarting)
+        {
+            _nodes.Update(intent, book, now, nowUnixMs);
+            Expected.Update(intent, book, now);
+            if (intent.Proctor is { TablesAllowed: false })
+                _store.AllowsTables = haveAllReported && Expected.Awaited.Count == 0 && book.Nodes.Values.All(node => node.Report.Level > 0);
+        }
+        Restraint = _isStarting ? Restraint.Starting
+            : _store.Find(intent) is not null ? Restraint.StoreInDoubt
+            : _nodes.Current is not null ? Restraint.NodesMissing
+            : Restraint.None;
+    }
+
+    /// <summary>The groups of writes that group info has yet to take.</summary>
+    public IEnumerable<InfoTransaction> FindWrites(IntentSnapshot intent)
+    {
+        if (_store.FindWrites(intent) is [_, ..] ofStore)
+            yield return new([], ofStore);
+        // An operator may release a hold or forget a node at any moment, and proctor must not write over that.
+        foreach (var write in Expected.Writes.Append(_nodes.FindWrite(intent)).OfType<InfoWrite>())
+            yield return new([new(write.Key, intent.RevisionOf(write.Key))], [write]);
+    }
+
+    /// <summary>Null if there is no hold.</summary>
+    public HoldState? Describe(IntentSnapshot intent, Instant now, long nowUnixMs)
+    {
+        var ofStore = _store.Find(intent);
+        if ((ofStore ?? (Expected.Awaited.Count > 0 ? _nodes.Current : null)) is not { } hold)
+            return null;
+        return new HoldState
+        {
+            Cause = hold.Cause,
+            Reason = HoldText.ReasonOf(hold.Cause, Expected.Awaited),
+            SinceUnixMs = hold.SinceUnixMs,
+            UntilUnixMs = ofStore is null ? nowUnixMs + (long)(_nodes.Due - now).TotalMilliseconds : 0,
+        };
+    }
+
+    // A later proctor always waits the grace: the last leader may only be restarting its daemon, and is in no view meanwhile.
+    // In a large flock it also waits for as long as deans keep arriving.
+    private Instant EndOfStart(bool haveAllReported)
+    {
+        if (haveAllReported)
+            return _epoch > 1 ? _began + Graces.Lost : _began;
+        return Instant.Max(_began + (_epoch > 1 ? Graces.Member : Graces.Lost), _lastArrival + (Graces.Lost / 2));
+    }
+}

@@ -1,0 +1,11 @@
+namespace Crux.Scheduling.Nodes;
+
+/// <summary>How long a node may be away before its instances are placed elsewhere.</summary>
+internal static class Graces
+{
+    /// <summary>For a node that the flock does not see alive. A restart of its daemon takes less.</summary>
+    public static readonly TimeSpan Lost = TimeSpan.FromSeconds(10);
+
+    /// <summary>For a node that the flock sees alive: its daemon is probably still starting.</summary>
+    public static readonly TimeSpan Member = TimeSpan.FromSeconds(30);
+}

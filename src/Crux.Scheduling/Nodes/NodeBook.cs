@@ -1,0 +1,168 @@
+using System.Collections.Immutable;
+using Crux.Intent;
+using Crux.Picket;
+
+namespace Crux.Scheduling.Nodes;
+
+/// <summary>The nodes that proctor knows, with their instances, volumes and callers indexed by service.</summary>
+/// <remarks>Its collections are immutable, so <see cref="Copy"/> takes constant time.</remarks>
+internal sealed class NodeBook
+{
+    /// <summary>A dean of release 0.2.0 does not say what its clients call, so it is listed as a caller under this name.</summary>
+    private const string AnyService = "";
+
+    private NameIndex<(NodeId Node, string Id)> _instances = new();
+    private NameIndex<(string Id, NodeId Node, string Path)> _volumes = new();
+    private NameIndex<NodeId> _callers = new();
+
+    public ImmutableSortedDictionary<NodeId, NodeRecord> Nodes { get; private set; } = Maps.ByNode<NodeRecord>();
+
+    /// <summary>The nodes whose dean is not connected, and whose grace has not ended.</summary>
+    public ImmutableSortedSet<NodeId> Away { get; private set; } = [];
+
+    /// <summary>The services that have an instance or a volume.</summary>
+    public IEnumerable<string> Services => _instances.Names.Union(_volumes.Names).Where(name => name.Length > 0);
+
+    public NodeBook Copy() => (NodeBook)MemberwiseClone();
+
+    public IEnumerable<InstanceRecord> RecordsOf(string service) => _instances[service].Select(it => Nodes[it.Node].Instances[it.Id]);
+
+    /// <summary>A service's assignments, the newest first.</summary>
+    public List<PlacedInstance> InstancesOf(string service) =>
+    [
+        .. RecordsOf(service).Where(record => record.Assignment is not null).Select(Place)
+            .OrderByDescending(instance => (instance.Assignment.Epoch, instance.Assignment.Serial)),
+    ];
+
+    /// <summary>The volumes of a service that nodes have reported.</summary>
+    public IEnumerable<(string Id, NodeId Node, string Path)> VolumesOf(string service) => _volumes[service];
+
+    /// <summary>The nodes that may have a client of a service.</summary>
+    public IEnumerable<NodeId> CallersOf(string service) => _callers[service].Concat(_callers[AnyService]);
+
+    public bool Runs(NodeId node, string service) =>
+        _instances[service].Any(it => it.Node == node && Nodes[node].Instances[it.Id].Assignment is not null);
+
+    /// <summary>Takes a dean's report, and adds the services about which it says something new to <paramref name="touched"/>.</summary>
+    public void Take(NodeId id, DeanReport report, ISet<string> touched)
+    {
+        var before = Nodes.GetValueOrDefault(id);
+        Nodes = Nodes.SetItem(id, (before ?? new NodeRecord(id, report)) with { Report = report, AwaySince = null });
+        Away = Away.Remove(id);
+
+        var reported = new HashSet<string>();
+        foreach (var instance in report.Instances.Where(instance => reported.Add(instance.Status.Id)))
+        {
+            var known = before?.Instances.GetValueOrDefault(instance.Status.Id);
+            if (instance.Equals(known?.Report))
+                continue;
+            var record = (known ?? new InstanceRecord(id, instance.Status.Id, ServiceOf(instance))) with
+            {
+                Report = instance,
+                Origin = instance.Assignment ?? known?.Origin,
+            };
+            // What a new node runs stays assigned to it. The next step decides about what was replaced meanwhile.
+            Put(before is null ? record with { Assignment = instance.Assignment, Traffic = instance.Traffic } : record, touched);
+        }
+        foreach (var gone in (before?.Instances.Values ?? []).Where(record => record.Report is not null && !reported.Contains(record.Id)))
+            Put(gone with { Report = null, Origin = null }, touched);
+
+        if (before is null || !report.HasSameRestAs(before.Report))
+            TakeRest(id, before?.Report, report, touched);
+        if (before is { AwaySince: not null })
+            touched.UnionWith(Concerns(Nodes[id]));
+    }
+
+    public void MarkAway(NodeId id, Instant now, ISet<string> touched)
+    {
+        if (Nodes.GetValueOrDefault(id) is not { AwaySince: null } node)
+            return;
+        Nodes = Nodes.SetItem(id, node with { AwaySince = now });
+        Away = Away.Add(id);
+        touched.UnionWith(Concerns(node));
+    }
+
+    public void Remove(NodeId id, ISet<string> touched)
+    {
+        var node = Nodes[id];
+        foreach (var record in node.Instances.Values)
+            Put(record with { Assignment = null, Report = null }, touched);
+        TakeRest(id, node.Report, after: null, touched);
+        Nodes = Nodes.Remove(id);
+        Away = Away.Remove(id);
+    }
+
+    public void Assign(NodeId node, Assignment assignment, Traffic? traffic) =>
+        Put(new InstanceRecord(node, assignment.Id, assignment.Service) { Assignment = assignment, Traffic = traffic }, touched: null);
+
+    public void Unassign(NodeId node, string id) => Put(Nodes[node].Instances[id] with { Assignment = null, Traffic = null }, touched: null);
+
+    /// <summary>Returns whether that is a change.</summary>
+    public bool SetTraffic(NodeId node, string id, Traffic? traffic)
+    {
+        if (Nodes[node].Instances.GetValueOrDefault(id) is not { Assignment: not null } record || Equals(record.Traffic, traffic))
+            return false;
+        Put(record with { Traffic = traffic }, touched: null);
+        return true;
+    }
+
+    private static string ServiceOf(InstanceReport report) =>
+        report.Local ? "" : report.Assignment?.Service ?? ServiceNames.ApiOf(report.Status.Instance);
+
+    // The services that depend on whether a node is connected.
+    private static IEnumerable<string> Concerns(NodeRecord node) =>
+        node.Services.Concat(node.Report.Views.Select(view => view.Service)).Concat(VolumesIn(node.Report).Select(it => it.Service));
+
+    private static IEnumerable<(string Service, string Id, string Path)> VolumesIn(DeanReport? report) =>
+        from volume in report?.Volumes ?? []
+        let service = VolumeId.TryParse(volume.Id, out var id) ? id.Service : null
+        where service is not null
+        select (service, volume.Id, volume.Path);
+
+    private static IEnumerable<string> CalledIn(DeanReport? report) =>
+        report is { Level: 0 } ? [AnyService] : report?.Followed.AsEnumerable() ?? [];
+
+    private PlacedInstance Place(InstanceRecord record)
+    {
+        var isAway = Nodes[record.Node].AwaySince is not null;
+        var state = isAway ? InstanceStates.Unknown : InstanceStates.Of(record.Report);
+        return new(record.Node, record.Assignment!, state, Assignments.StageOf(record.Traffic), isAway ? null : record.Report);
+    }
+
+    private void Put(InstanceRecord record, ISet<string>? touched)
+    {
+        var node = Nodes[record.Node];
+        var key = (record.Node, record.Id);
+        var exists = record.Assignment is not null || record.Report is not null;
+        var instances = exists ? node.Instances.SetItem(record.Id, record) : node.Instances.Remove(record.Id);
+        if (node.Instances.GetValueOrDefault(record.Id) is var known && (known?.Service != record.Service || !exists))
+        {
+            _instances = known is null ? _instances : _instances.Remove(known.Service, key);
+            _instances = exists ? _instances.Add(record.Service, key) : _instances;
+        }
+        Nodes = Nodes.SetItem(node.Id, node with { Instances = instances });
+        if (record.Service.Length > 0)
+            touched?.Add(record.Service);
+    }
+
+    private void TakeRest(NodeId node, DeanReport? before, DeanReport? after, ISet<string> touched)
+    {
+        foreach (var (service, id, path) in VolumesIn(before).Except(VolumesIn(after)))
+        {
+            _volumes = _volumes.Remove(service, (id, node, path));
+            touched.Add(service);
+        }
+        foreach (var (service, id, path) in VolumesIn(after).Except(VolumesIn(before)))
+        {
+            _volumes = _volumes.Add(service, (id, node, path));
+            touched.Add(service);
+        }
+        foreach (var service in CalledIn(before).Except(CalledIn(after)))
+            _callers = _callers.Remove(service, node);
+        foreach (var service in CalledIn(after).Except(CalledIn(before)))
+            _callers = _callers.Add(service, node);
+
+        IEnumerable<ReeveView> viewsBefore = before?.Views ?? [], viewsAfter = after?.Views ?? [];
+        touched.UnionWith(viewsBefore.Except(viewsAfter).Concat(viewsAfter.Except(viewsBefore)).Select(view => view.Service));
+    }
+}

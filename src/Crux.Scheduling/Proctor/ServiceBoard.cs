@@ -1,0 +1,136 @@
+using System.Collections.Immutable;
+using Crux.Intent;
+using Crux.Intent.Snapshots;
+using Crux.Khan.Planning;
+using Crux.Scheduling.Changes;
+using Crux.Scheduling.Envoys;
+
+namespace Crux.Scheduling.Proctor;
+
+/// <summary>Steps the services that events have touched, and passes each change on to the services that it concerns.</summary>
+internal sealed class ServiceBoard
+{
+    /// <summary>Services in one step. Then shares go out and reports come in, and the next step goes on.</summary>
+    private const int Budget = 200;
+
+    /// <summary>A longer chain of dependencies is not followed ahead of its turn. Its services are stepped again afterwards.</summary>
+    private const int MaxDepth = 64;
+
+    private readonly Dependents _dependents = new();
+    private readonly ServiceStepper _stepper;
+    private readonly ShareComposer _shares;
+    private readonly SortedSet<string> _lackingRoom = new(StringComparer.Ordinal), _unstored = new(StringComparer.Ordinal);
+    private PlanningTable? _table;
+    private bool _hasFreedRoom;
+
+    public ServiceBoard(Assigner assigner, ShareComposer shares, EnvoyBoard envoys)
+    {
+        _shares = shares;
+        Requests = new RequestDesk(Queue, _dependents);
+        Rebalancer = new Rebalancer(Queue);
+        _stepper = new ServiceStepper(assigner, Requests, envoys, name => Outcomes.GetValueOrDefault(name));
+    }
+
+    public ServiceQueue Queue { get; } = new();
+
+    public RequestDesk Requests { get; }
+
+    public Rebalancer Rebalancer { get; }
+
+    public ImmutableSortedDictionary<string, ServiceOutcome> Outcomes { get; private set; } = Maps.ByName<ServiceOutcome>();
+
+    /// <summary>The table after the last step. Nobody changes this copy.</summary>
+    public PlanningTable Table { get; private set; } = new([]);
+
+    /// <summary>How many times a service has been stepped.</summary>
+    public long Steps { get; private set; }
+
+    /// <summary>How many services have a request that has yet to reach their record.</summary>
+    public int Untaken { get; private set; }
+
+    /// <summary>The outcomes that have writes, and that no later event has made stale.</summary>
+    public IEnumerable<ServiceOutcome> Unstored => _unstored.Where(name => !Queue.Contains(name)).Select(name => Outcomes[name]);
+
+    public Instant Due => Queue.IsEmpty && _table is not null ? Instant.Min(Queue.NextDue, Rebalancer.Due) : Instant.Zero;
+
+    /// <summary>Call it when a node has come, gone or changed. Any service may be concerned by that.</summary>
+    public void ReplanAll() => _table = null;
+
+    /// <summary>Call it with the services for which the intent has changed.</summary>
+    public void TakeRequests(IReadOnlyCollection<string> names, Catalog catalog)
+    {
+        foreach (var name in names)
+            Requests.Review(name, catalog);
+        Queue.Touch(names, isRequested: true);
+    }
+
+    public void Step(Situation situation)
+    {
+        var stepsBefore = Steps;
+        var isNew = _table is null;
+        if (isNew)
+            Queue.Touch(situation.Names.Union(Outcomes.Keys));
+        var table = _table ??= situation.NewTable(situation.PlanNodes());
+        Queue.TouchDue(situation.Now);
+        Rebalancer.Look(situation);
+
+        while (Steps < stepsBefore + Budget && Queue.Peek() is { } name)
+            StepAfterItsNeeds(name, situation, table, depth: 0);
+
+        // Only for the next step, so that two services that keep trading places can't keep this one from ending.
+        if (_hasFreedRoom)
+            Queue.Touch(_lackingRoom);
+        _hasFreedRoom = false;
+        if (isNew || Steps > stepsBefore)
+            Table = table.Copy();
+    }
+
+    private static bool FreesRoom(IReadOnlyList<Reservation> before, IReadOnlyList<Reservation> after)
+    {
+        var kept = after.CountBy(Key).ToDictionary();
+        return before.CountBy(Key).Any(it => kept.GetValueOrDefault(it.Key) < it.Value);
+
+        static (NodeId, int, long, string) Key(Reservation it) =>
+            (it.Node, it.Program.CpuMillis, it.Program.MemoryBytes, string.Join(' ', it.Program.FixedPorts));
+    }
+
+    // What 'after' reads of a service.
+    private static (int, int?, bool?) ReadinessOf(ServiceOutcome? outcome) =>
+        (outcome?.ReadyIndexes ?? 0, outcome?.Plan?.Wanted, outcome?.Job?.Record.Succeeded);
+
+    private void StepAfterItsNeeds(string name, Situation situation, PlanningTable table, int depth)
+    {
+        var needs = _dependents.Note(name, situation.Catalog.Services.GetValueOrDefault(name)?.Effective?.Statement);
+        Queue.Remove(name);
+        foreach (var need in needs.Where(need => depth < MaxDepth && Queue.Contains(need)))
+            StepAfterItsNeeds(need, situation, table, depth + 1);
+        // Those steps may have touched it again.
+        Queue.Remove(name);
+
+        var before = Outcomes.GetValueOrDefault(name);
+        var held = table.ReservedBy(name);
+        var moves = Rebalancer.MovesIn(situation);
+        var outcome = _stepper.Step(name, situation, table, moves);
+        Steps++;
+        Untaken += (outcome.HasRequest ? 1 : 0) - (before?.HasRequest == true ? 1 : 0);
+        Rebalancer.Note(before, outcome, moves);
+        _shares.Take(before, outcome, situation.Book);
+        Record(outcome, situation);
+
+        var holds = table.ReservedBy(name);
+        _hasFreedRoom |= _lackingRoom.Count > 0 && FreesRoom(held, holds);
+        if (ReadinessOf(before) != ReadinessOf(outcome) || !held.Select(it => it.Node).SequenceEqual(holds.Select(it => it.Node)))
+            Queue.Touch(_dependents.Of(name));
+    }
+
+    private void Record(ServiceOutcome outcome, Situation situation)
+    {
+        var name = outcome.Name;
+        var hasWrites = outcome.Writes.Count > 0 || outcome.RolloutChange is not null;
+        var exists = outcome.Versions is not null || hasWrites || situation.Book.RecordsOf(name).Any();
+        Outcomes = exists ? Outcomes.SetItem(name, outcome) : Outcomes.Remove(name);
+        _ = hasWrites ? _unstored.Add(name) : _unstored.Remove(name);
+        _ = outcome.LacksRoom ? _lackingRoom.Add(name) : _lackingRoom.Remove(name);
+        Queue.WakeAt(name, outcome.Due);
+    }
+}

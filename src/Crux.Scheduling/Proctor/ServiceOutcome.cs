@@ -1,0 +1,61 @@
+using Crux.Intent.Snapshots;
+using Crux.Khan.Planning;
+using Crux.Scheduling.Services;
+using Crux.Store;
+
+namespace Crux.Scheduling.Proctor;
+
+/// <summary>What the last step of one service found. Immutable: snapshots share it.</summary>
+internal sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
+{
+    /// <summary>Null if no list runs it, or its version can't be read.</summary>
+    public ServicePlan? Plan { get; init; }
+
+    /// <summary>Instances that match the plan and are ready.</summary>
+    public int Ready { get; init; }
+
+    /// <summary>Indexes that have a ready instance of any version, which is what <c>after</c> counts.</summary>
+    public int ReadyIndexes { get; init; }
+
+    /// <summary>Instances beyond one for each index.</summary>
+    public int Replacing { get; init; }
+
+    public string WaitsFor { get; init; } = "";
+
+    /// <summary>Why a node refuses it; empty if none does.</summary>
+    public string Refusal { get; init; } = "";
+
+    /// <summary>Whether a replacement waits because no node would accept its signature.</summary>
+    public bool NeedsSignature { get; init; }
+
+    public RolloutState? Rollout { get; init; }
+
+    public JobState? Job { get; init; }
+
+    /// <summary>The ids of the instances that stay only until they are replaced.</summary>
+    public IReadOnlySet<string> Outdated { get; init; } = new HashSet<string>();
+
+    /// <summary>See <see cref="ServiceStep.OutOfPlace"/>.</summary>
+    public IReadOnlyDictionary<string, string> OutOfPlace { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Whether proctor wants an instance stopped, and its dean has not taken that share yet.</summary>
+    public bool IsStopping { get; init; }
+
+    /// <summary>What its rollout and its replacements ask of each node.</summary>
+    public IReadOnlyDictionary<NodeId, Duties> Duties { get; init; } = new Dictionary<NodeId, Duties>();
+
+    /// <summary>The changes to its job and its volumes that group info has yet to take.</summary>
+    public IReadOnlyList<InfoWrite> Writes { get; init; } = [];
+
+    /// <summary>The same for its rollout, with the documents that it needs; null if there are none.</summary>
+    public InfoTransaction? RolloutChange { get; init; }
+
+    /// <summary>When it must be stepped again even if nothing changes.</summary>
+    public Instant Due { get; init; } = Instant.Never;
+
+    /// <summary>Whether a request has yet to reach its record. In a horde that can't be trusted none will.</summary>
+    public bool HasRequest => Versions is { HasRequest: true, Untrusted: null };
+
+    /// <summary>Whether it could use room that another service frees.</summary>
+    public bool LacksRoom => Plan is { Unplaced: > 0 } or { Misplaced.Count: > 0 };
+}

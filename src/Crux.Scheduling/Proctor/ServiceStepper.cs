@@ -1,0 +1,183 @@
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
+using Crux.Khan.Model;
+using Crux.Khan.Planning;
+using Crux.Scheduling.Changes;
+using Crux.Scheduling.Envoys;
+using Crux.Scheduling.Holds;
+using Crux.Scheduling.Jobs;
+using Crux.Scheduling.Nodes;
+using Crux.Scheduling.Rollouts;
+using Crux.Scheduling.Services;
+using Crux.Store;
+using Google.Protobuf;
+
+namespace Crux.Scheduling.Proctor;
+
+/// <summary>One step of one service: it plans it, reconciles it within the limits of its rollout, and assigns the result.</summary>
+internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, EnvoyBoard envoys, Func<string, ServiceOutcome?> outcomeOf)
+{
+    private readonly Dictionary<string, (long Started, long Number, RolloutTracker Tracker)> _trackers = [];
+
+    /// <param name="moves">How many of its instances a rebalance may move.</param>
+    public ServiceOutcome Step(string name, Situation situation, PlanningTable table, int moves)
+    {
+        var versions = situation.Catalog.Services.GetValueOrDefault(name);
+        var refused = NoteRefusals(name, versions?.Effective, situation);
+        var instances = situation.Book.InstancesOf(name);
+        var volumes = situation.VolumesOf(name);
+        var outcome = versions?.Effective is { } service
+            ? StepPlanned(FactsOf(versions, service), situation, table)
+            : StepUnplanned(new ServiceOutcome(name, versions), instances, situation, table);
+
+        var assigned = situation.Book.InstancesOf(name);
+        var isStopping = situation.Book.RecordsOf(name).Any(record => record is { Assignment: null, Report.Assignment: not null });
+        var mayBind = situation.Restraint is Restraint.None or Restraint.NodesMissing;
+        return outcome with
+        {
+            ReadyIndexes = assigned.Where(instance => instance.IsReady).DistinctBy(instance => instance.Assignment.Index).Count(),
+            Replacing = assigned.Count - assigned.DistinctBy(instance => instance.Assignment.Index).Count(),
+            IsStopping = isStopping || outcome.IsStopping,
+            Writes = [.. outcome.Writes, .. mayBind ? volumes.Writes() : []],
+            Due = Instant.Min(outcome.Due, situation.Refusals.NextExpiry(name, situation.Now)),
+        };
+
+        ServiceFacts FactsOf(ServiceVersions versions, ListedService service)
+        {
+            var plan = table.Plan(situation.InputFor(service, instances, volumes) with { MaxRebalanceMoves = moves });
+            var records = situation.Book.RecordsOf(name).ToList();
+            var facts = new ServiceFacts(situation.Intent, versions, plan, instances, situation.Book.Nodes)
+            {
+                Live = [.. records.Select(record => record.Assignment ?? (record.HasExited ? null : record.Origin)).OfType<Assignment>()],
+                Leaving = records.Where(record => record.IsLeaving).ToLookup(record => record.Report!.Status.Index, record => record.Node),
+                Volumes = volumes,
+                Refusals = situation.Refusals.Active(name, situation.Now).ToDictionary(),
+                Signatures = situation.Catalog.Signatures,
+                Restraint = situation.Restraint,
+                Witnesses = versions.Record?.MovesCallers == true ? ServiceDuties.WitnessesOf(plan, records, situation.Book) : [],
+                IsPreviousRefused = versions.Previous is { } previous && refused.Contains(previous.Digest),
+                Unmet = FindUnmet(plan.Service, situation),
+            };
+            return envoys.Gate(facts, situation.Now);
+        }
+    }
+
+    // Returns the digests that were refused.
+    private HashSet<string> NoteRefusals(string name, ListedService? effective, Situation situation)
+    {
+        var digests = new HashSet<string>();
+        var release = effective?.Sources.ToRelease();
+        foreach (var record in situation.Book.RecordsOf(name).Where(it => it is { Assignment: not null, Report.Refusal.Length: > 0 }).ToList())
+        {
+            assigner.Stop(record.Node, record.Id);
+            digests.Add(record.Assignment!.Digest);
+            if (record.Assignment.Digest == effective?.Digest)
+                situation.Refusals.Note(name, record.Node, release!, record.Report!.Refusal, situation.Now);
+        }
+        // A node that says beforehand that it can't start the service refuses it too, and the old instance keeps running.
+        var key = effective is null ? "" : ServiceFacts.PrepareKeyOf(effective);
+        foreach (var (node, _) in outcomeOf(name)?.Duties.Where(it => it.Value.Prepare.ContainsKey(key)) ?? [])
+        {
+            if (situation.Book.Nodes.GetValueOrDefault(node)?.Report.Prepared.GetValueOrDefault(key) is { Length: > 0 } problem)
+                situation.Refusals.Note(name, node, release!, problem, situation.Now);
+        }
+        situation.Refusals.Forget(name, release, situation.Now);
+        return digests;
+    }
+
+    private ServiceOutcome StepUnplanned(ServiceOutcome outcome, List<PlacedInstance> instances, Situation situation, PlanningTable table)
+    {
+        _trackers.Remove(outcome.Name);
+        // The instances of a list or a version that this daemon can't read are left as they are.
+        if (outcome.Versions is null && situation.Restraint is Restraint.None or Restraint.NodesMissing)
+        {
+            foreach (var instance in instances.Where(it => situation.Intent.Lists.GetValueOrDefault(it.Assignment.List)?.Problem is null))
+                assigner.Stop(instance.Node, instance.Assignment.Id);
+        }
+        table.Reserve(outcome.Name, Situation.ReservedBy(situation.Book.InstancesOf(outcome.Name)));
+        if (outcome.Versions is not { } versions || situation.Restraint == Restraint.Starting || !RequestDesk.Waits(versions, situation.Intent))
+            return outcome;
+        var (record, order) = requests.Take(versions, [], situation, table);
+        return record.Equals(versions.Record) ? outcome : outcome with { RolloutChange = RequestDesk.Store(record, order, versions, situation.Catalog) };
+    }
+
+    private ServiceOutcome StepPlanned(ServiceFacts facts, Situation situation, PlanningTable table)
+    {
+        var (step, outcome) = facts.Service.IsJob ? StepJob(facts, situation) : StepService(facts, situation, table);
+        assigner.Apply(step, facts);
+        var slots = facts.Plan.Slots.Select(slot => slot.Index).ToHashSet();
+        return outcome with
+        {
+            Plan = facts.Plan,
+            Ready = step.Ready,
+            WaitsFor = step.WaitsFor,
+            Refusal = facts.Refusals.Values.FirstOrDefault() ?? "",
+            NeedsSignature = step.Prepares.Count > 0 && facts.Signatures.CheckService(facts.Service) is not null,
+            Outdated = step.Outdated,
+            OutOfPlace = step.OutOfPlace,
+            // An envoy or a rollout may delay a stop.
+            IsStopping = facts.Instances.Any(it => !slots.Contains(it.Assignment.Index) && !step.OutOfPlace.ContainsKey(it.Assignment.Id)),
+            Duties = ServiceDuties.Of(facts, step),
+        };
+    }
+
+    private (ServiceStep, ServiceOutcome) StepJob(ServiceFacts facts, Situation situation)
+    {
+        _trackers.Remove(facts.Service.Name);
+        var job = new JobStep(facts, situation.Absent, situation.HeldSinceUnixMs, situation.NowUnixMs);
+        var isStored = job.Change is null || situation.Restraint == Restraint.Starting;
+        return (job, new ServiceOutcome(facts.Service.Name, facts.Versions)
+        {
+            Job = job.State,
+            Writes = isStored ? [] : [new(IntentKeys.Jobs + facts.Service.Name, job.Change.ToByteArray())],
+            Due = situation.Now + job.Wait ?? Instant.Never,
+        });
+    }
+
+    private (ServiceStep, ServiceOutcome) StepService(ServiceFacts facts, Situation situation, PlanningTable table)
+    {
+        var record = facts.Versions.Record;
+        var tracker = record is null ? null : Track(facts.Service.Name, record.Current, situation.Now);
+        var wave = tracker?.Prepare(facts, record!, situation.Now);
+        var step = new Reconciler(facts, wave);
+        step.Run();
+        var next = tracker?.Conclude(facts, record!, wave, step, situation.Restraint != Restraint.None, situation.Now, situation.NowUnixMs);
+        var outcome = new ServiceOutcome(facts.Service.Name, facts.Versions) { Rollout = tracker?.State, Due = tracker?.Due ?? Instant.Never };
+        if (situation.Restraint == Restraint.Starting)
+            return (step, outcome);
+
+        var order = default(InfoWrite);
+        if (next is null || RequestDesk.Waits(facts.Versions, situation.Intent))
+            (next, order) = requests.Take(facts.Versions, facts.Instances, situation, table);
+        RolloutHosts.Update(next, facts);
+        return (step, next.Equals(record) ? outcome : outcome with { RolloutChange = RequestDesk.Store(next, order, facts.Versions, situation.Catalog) });
+    }
+
+    private RolloutTracker Track(string name, RolloutSummary rollout, Instant now)
+    {
+        if (!_trackers.TryGetValue(name, out var known) || (known.Started, known.Number) != (rollout.StartedUnixMs, rollout.Number))
+            _trackers[name] = known = (rollout.StartedUnixMs, rollout.Number, new RolloutTracker(now));
+        return known.Tracker;
+    }
+
+    // The 'after' condition that does not hold, in words; null if all do.
+    private string? FindUnmet(Service service, Situation situation)
+    {
+        foreach (var prerequisite in service.After)
+        {
+            var name = prerequisite.Service;
+            if (situation.Catalog.Services.GetValueOrDefault(name)?.Requested.IsJob == true)
+            {
+                if (situation.Intent.Jobs.GetValueOrDefault(name)?.Succeeded == true)
+                    continue;
+                return $"the job {name} to succeed";
+            }
+            var other = outcomeOf(name);
+            var needed = prerequisite.Needed(other?.Plan?.Wanted ?? 0);
+            if ((other?.ReadyIndexes ?? 0) < needed)
+                return $"{needed} of {name} to serve ({(other?.Plan is null ? "no list runs it" : $"{other.ReadyIndexes} so far")})";
+        }
+        return null;
+    }
+}

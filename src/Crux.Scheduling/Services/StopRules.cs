@@ -1,0 +1,36 @@
+using Crux.Intent.Snapshots;
+using Crux.Khan.Planning;
+using Crux.Scheduling.Holds;
+using Crux.Scheduling.Nodes;
+
+namespace Crux.Scheduling.Services;
+
+/// <summary>
+/// Decides whether an instance stops for which the plan has no place. A plan also changes when a node is lost or an attribute flickers,
+/// so it is no order by itself: the instance stays unless a request stands behind the change.
+/// </summary>
+internal static class StopRules
+{
+    public static bool Permits(ServiceFacts facts, Misplacement misplacement, PlacedInstance instance)
+    {
+        // The plan has been made without the nodes that may return.
+        if (facts.Restraint != Restraint.None)
+            return false;
+        var isSurplus = misplacement.Kind != MisplacementKind.NoOtherNode;
+        var orders = facts.Intent.StopOrders.Values.Where(order => order.Covers(facts.Service) && order.Covers(instance.Node));
+        if (orders.Any(order => isSurplus || !order.SurplusOnly))
+            return true;
+        if (!isSurplus)
+            return false;
+
+        // The other service's instance has stopped under these same rules.
+        var follows = misplacement.Kind == MisplacementKind.LeftBehind;
+        var isReverted = facts.Versions.Record?.IsBackwards == true && !facts.IsNew(instance);
+        return follows || facts.IsDraining(instance.Node) || isReverted || IsReplaced(facts, misplacement, instance);
+    }
+
+    // An update or a restart has asked for new instances, and all that the count asks for serve.
+    private static bool IsReplaced(ServiceFacts facts, Misplacement misplacement, PlacedInstance instance) =>
+        misplacement.Kind == MisplacementKind.BeyondCount && instance.Assignment.Volumes.Count == 0 && !facts.IsCurrent(instance)
+        && facts.Plan.Slots.Count > 0 && facts.Plan.Slots.All(slot => facts.Newcomer(slot) is { IsReady: true });
+}
