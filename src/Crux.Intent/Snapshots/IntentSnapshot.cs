@@ -101,6 +101,11 @@ internal sealed record IntentSnapshot
     /// <summary>Whether a key came from a backup, and has not been written since.</summary>
     public bool IsRestored(string key) => RevisionOf(key) is > 0 and var revision && revision < RestoreOrders.FirstRevisionOf(Generation);
 
+    /// <summary>Whether a service was restarted after an instance was assigned.</summary>
+    /// <param name="known">The revision of the last restart at that time, which may be that of another store.</param>
+    public bool HasRestarted(string service, long known) =>
+        Restarts.TryGetValue(service, out var last) && (last > known || (last < known && !IsRestored(IntentKeys.Restarts + service)));
+
     /// <summary>The snapshot of a listing. Only what differs from this one is parsed.</summary>
     public IntentSnapshot UpdatedTo(InfoListing listing)
     {

@@ -15,6 +15,12 @@ public sealed record ServiceInput(Service Service, IReadOnlyList<Slot> Present)
     /// <summary>Instances that a volume binds to one node, which may be missing, each with the reason in words.</summary>
     public IReadOnlyList<(Slot Slot, string Rule)> Bound { get; init; } = [];
 
+    /// <summary>Indexes that get no other node even if their own no longer suits, because a move would interrupt them.</summary>
+    public IReadOnlySet<int> Pinned { get; init; } = new HashSet<int>();
+
+    /// <summary>Where there are more instances than a count of nodes asks for, those on these nodes are the surplus.</summary>
+    public IReadOnlySet<NodeId> Expendable { get; init; } = new HashSet<NodeId>();
+
     /// <summary>How many instances may be moved only because another node is better.</summary>
     public int MaxRebalanceMoves { get; init; }
 

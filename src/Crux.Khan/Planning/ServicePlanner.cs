@@ -60,7 +60,7 @@ internal sealed class ServicePlanner
         var moves = 0;
         if (_service.On is null)
         {
-            Keep(AllowsGaps ? present.OrderBy(slot => slot.Index) : present.Where(slot => slot.Index < _wanted));
+            Keep(AllowsGaps ? ByNeed(present) : present.Where(slot => slot.Index < _wanted));
             PlaceMissing();
             // To move an exclusive instance interrupts its service.
             if (_input.MaxRebalanceMoves > 0 && _service.Program is { IsExclusive: false, IsJob: false, Volumes.Count: 0 })
@@ -84,6 +84,11 @@ internal sealed class ServicePlanner
         _occupancy.Release();
         return plan;
     }
+
+    // It keeps the order among the slots of one index.
+    private IEnumerable<Slot> ByNeed(IEnumerable<Slot> present) => present.GroupBy(slot => slot.Index)
+        .OrderBy(slots => (slots.All(slot => _input.Expendable.Contains(slot.Node)), slots.Key))
+        .SelectMany(slots => slots);
 
     private void Keep(IEnumerable<Slot> present)
     {
@@ -129,7 +134,7 @@ internal sealed class ServicePlanner
     private IEnumerable<int> FreeIndexes()
     {
         var indexes = AllowsGaps ? Displaced.ToList().Concat(Enumerable.Range(0, int.MaxValue)) : Enumerable.Range(0, _wanted);
-        return indexes.Where(index => !_placed.ContainsKey(index) && !_bound.ContainsKey(index));
+        return indexes.Where(index => !_placed.ContainsKey(index) && !_bound.ContainsKey(index) && !_input.Pinned.Contains(index));
     }
 
     private List<Misplacement> FindMisplaced()
@@ -187,7 +192,9 @@ internal sealed class ServicePlanner
     {
         var served = _service.On is null ? [] : _placed.Values.ToHashSet();
         var obstacles = Enumerable.Range(0, _nodes.Count).Where(node => _allowed.Contains(node) && !served.Contains(node))
-            .Select(node => _placed.Count >= Room ? "the horde's quota is used up" : _refusals.TryGetValue(node, out var reason) ? $"refused by the node: {reason}" : _occupancy.FindObstacle(node));
+            .Select(node => _placed.Count >= Room ? "the horde's quota is used up"
+                : _input.Pinned.Count > 0 ? "moving an exclusive instance interrupts it, and nobody has asked for that"
+                : _refusals.TryGetValue(node, out var reason) ? $"refused by the node: {reason}" : _occupancy.FindObstacle(node));
         _allowed.Rules.AddRange(obstacles.OfType<string>().CountBy(rule => rule).Select(it => (it.Key, it.Value)));
         var held = _bound.Where(it => _service.On is null && it.Key < _wanted && !_placed.ContainsKey(it.Key))
             .Select(it => it.Value.Rule + (_nodes.Has(it.Value.Slot.Node) ? "" : ", which is away")).Take(MaxVolumesNamed).ToList();

@@ -22,7 +22,8 @@ internal sealed class ChangeTrial(Situation situation, PlanningTable table)
         // Both plans see the same nodes, so they differ only by what the operator has changed.
         var present = changed.Select(service => situation.Catalog.Services.GetValueOrDefault(service.Name)?.Effective).OfType<ListedService>();
         var before = situation.PlanAll(table, present);
-        var after = situation.PlanAll(table, changed);
+        var requested = situation with { IsRequest = true };
+        var after = requested.PlanAll(table, changed);
 
         // A service that comes later in the order, or in another list, may have made room by shrinking.
         if (changed.Where(service => after[service.Name].Unplaced > 0).ToList() is [_, ..] crowded)
@@ -30,7 +31,7 @@ internal sealed class ChangeTrial(Situation situation, PlanningTable table)
             var others = pending.Where(name => !after.ContainsKey(name)).Distinct().ToLookup(situation.Catalog.Services.ContainsKey);
             Drop(others[false]);
             situation.PlanAll(table, others[true].Select(name => NextOf(situation.Catalog.Services[name])).OfType<ListedService>());
-            foreach (var (name, plan) in situation.PlanAll(table, crowded))
+            foreach (var (name, plan) in requested.PlanAll(table, crowded))
                 after[name] = plan;
         }
         return [.. changed.Select(service => VerdictOf(service, before.GetValueOrDefault(service.Name), after[service.Name]))];
@@ -51,7 +52,8 @@ internal sealed class ChangeTrial(Situation situation, PlanningTable table)
         // Deans check the signature too, but only after an instance that must stop first has stopped.
         var unsigned = isNewProgram && instances.Count > 0 ? situation.Catalog.Signatures.CheckService(service) : null;
         var problem = unsigned ?? (isNewProgram ? Fit.FindWrongArch(service, after, table) : null);
-        var shortage = isNewProgram ? Fit.FindShortage(service, after, table.Nodes, instances) : null;
+        var losesRoom = before is null || after.Slots.Count < before.Slots.Count;
+        var shortage = isNewProgram && losesRoom ? Fit.FindShortage(service, after, table.Nodes, instances) : null;
         if (before is null || service.IsJob)
             return new(service, after, Stop: null, shortage, problem);
 
@@ -59,6 +61,12 @@ internal sealed class ChangeTrial(Situation situation, PlanningTable table)
         var unasked = misplaced.Where(it => it.Kind != MisplacementKind.BeyondCount || !LowersOnlyTheCount(before, after));
         var stop = UnreplacedStops.Describe(unasked, instances, table);
         stop?.Advice.AddRange(RuleAdvice.For(service.Statement, table.Nodes, situation.Catalog.Services.Keys));
-        return new(service, after, stop, shortage, problem) { Shrinks = misplaced.Count > 0 || after.Wanted < before.Wanted };
+        // A count of nodes may turn out lower only when the absent nodes are back.
+        var isRecounted = situation.Absent.Count > 0 && !before.Service.Count.Equals(after.Service.Count);
+        return new(service, after, stop, shortage, problem)
+        {
+            Shrinks = misplaced.Count > 0 || after.Wanted < before.Wanted || isRecounted,
+            Interrupts = UnreplacedStops.Interrupted(after, instances).Any(),
+        };
     }
 }

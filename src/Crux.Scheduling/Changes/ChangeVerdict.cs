@@ -12,6 +12,9 @@ internal sealed record ChangeVerdict(ListedService Service, ServicePlan Plan, Un
     /// <summary>Whether it asks for fewer instances than the present version, or leaves one without a place.</summary>
     public bool Shrinks { get; init; }
 
+    /// <summary>Whether it moves an exclusive instance.</summary>
+    public bool Interrupts { get; init; }
+
     /// <summary>Why the change is refused, with what to do and no full stop; null if it is not.</summary>
     /// <param name="allowsStop">Whether the operator has given <c>--allow-stop</c>.</param>
     public string? FindRefusal(bool allowsStop) =>

@@ -53,7 +53,9 @@ internal sealed class PlanPreview
         var unlisted = _request.Release ? _situation.Book.Services.Where(name => !_situation.Catalog.Services.ContainsKey(name)).ToList() : [];
         trial.Drop(_before.Keys.Except(_after.Keys).Concat(unlisted));
         var verdicts = trial.Judge([.. _after.Values.Where(service => service.List == _list?.Name)], pending: []);
-        var plans = _situation.PlanAll(table, _after.Values);
+        var plans = _situation.PlanAll(table, _after.Values.Where(service => service.List != _list?.Name));
+        foreach (var verdict in verdicts)
+            plans[verdict.Service.Name] = verdict.Plan;
 
         var reply = new PreviewReply
         {

@@ -23,6 +23,9 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
     /// <summary>Other hordes than the stored ones, for trying a change.</summary>
     public HordeBook? TriedHordes { get; init; }
 
+    /// <summary>Whether the plan is that of a change which an operator asks for, and which may therefore interrupt an instance.</summary>
+    public bool IsRequest { get; init; }
+
     public IntentSnapshot Intent => Catalog.Intent;
 
     /// <summary>The services that a list, a node or a binding knows of.</summary>
@@ -63,11 +66,16 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
     {
         var preferred = instances.OrderBy(instance => (instance.Assignment.Digest != service.Digest, GivesWay(instance))).ToList();
         var outdated = preferred.DistinctBy(instance => instance.Slot).Where(instance => instance.Assignment.Digest != service.Digest);
-        return new ServiceInput(Confine(StatementOf(service)), [.. preferred.Select(instance => instance.Slot)])
+        var orders = Intent.StopOrders.Values.Where(order => order.Covers(service)).ToList();
+        var isOrdered = instances.ToLookup(instance => orders.Exists(order => order.Covers(instance.Node)));
+        var pinned = preferred.Take(1).Except(isOrdered[true]).Where(instance => IsPinned(instance, service)).ToList();
+        return new ServiceInput(Confine(StatementOf(service)), [.. (pinned.Count > 0 ? pinned : preferred).Select(instance => instance.Slot)])
         {
             Outdated = outdated.ToDictionary(instance => instance.Slot, instance => instance.Reserved),
             Refusals = Refusals.Active(service.Name, Now),
             Bound = volumes.Bound,
+            Pinned = pinned.Select(instance => instance.Assignment.Index).ToHashSet(),
+            Expendable = isOrdered[true].Select(instance => instance.Node).ToHashSet(),
         };
     }
 
@@ -82,6 +90,12 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
     // To replace an exclusive instance interrupts its service, so the one that has the lease stays. And a stand-in makes room again.
     private static bool GivesWay(PlacedInstance instance) =>
         instance.Assignment.Exclusive ? instance.Report is not { Status.Pid: not 0 } : instance.Assignment.StandIn;
+
+    // An exclusive instance stops before its replacement starts, so only a request moves it: a drain, a restart, an update or an order.
+    private bool IsPinned(PlacedInstance instance, ListedService service) =>
+        !IsRequest && instance is { Assignment.Exclusive: true, IsUp: true }
+        && instance.Assignment.Digest == service.Digest && !Intent.HasRestarted(service.Name, instance.Assignment.Restart)
+        && !Intent.Drains.ContainsKey(instance.Node);
 
     private Service StatementOf(ListedService service)
     {

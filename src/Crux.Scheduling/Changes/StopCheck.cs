@@ -18,7 +18,7 @@ internal static class StopCheck
         if (situation.Restraint == Restraint.Starting)
             return new StopReply { Unavailable = "it has just started, and waits for the nodes to report" };
         var changesNodes = query.HordeRecords.Count > 0 || query.NodeId.Length == NodeId.SizeBytes;
-        return new StopReply { Stops = { changesNodes ? OfNodes(query, situation) : OfServices(query, situation, table) } };
+        return changesNodes ? OfNodes(query, situation) : new StopReply { Stops = { OfServices(query, situation, table) } };
     }
 
     private static IEnumerable<UnreplacedStop> OfServices(StopQuery query, Situation situation, PlanningTable table)
@@ -39,25 +39,30 @@ internal static class StopCheck
         return [listed.With(present.Sources.Artifact, manifest)];
     }
 
-    private static IEnumerable<UnreplacedStop> OfNodes(StopQuery query, Situation situation)
+    private static StopReply OfNodes(StopQuery query, Situation situation)
     {
         var hordes = query.HordeRecords.Aggregate(
             situation.Intent.Hordes, (book, record) => book.With(HordeKeys.Of(record), record.Delete ? null : SignedBodies.Unsigned(record), 0));
-        var changed = situation with { TriedHordes = hordes, Book = WithAttributes(query, situation.Book) };
+        var changed = situation with { IsRequest = true, TriedHordes = hordes, Book = WithAttributes(query, situation.Book) };
         var services = situation.Catalog.Effective.Where(service => !service.IsJob).ToList();
         var table = changed.NewTable(changed.PlanNodes());
         var before = situation.PlanAll(situation.NewTable(situation.PlanNodes()), services);
         var after = changed.PlanAll(table, services);
 
         var advice = query.HordeRecords.SelectMany(record => AdviceOn(record, hordes, table.Nodes)).ToList();
+        var reply = new StopReply();
         foreach (var name in services.Select(service => service.Name))
         {
+            var instances = situation.Book.InstancesOf(name);
+            if (before[name].Misplaced.Count == 0 && UnreplacedStops.Describe(UnreplacedStops.Interrupted(after[name], instances), instances, table) is { } move)
+                reply.Moves.Add(move);
             var misplaced = UnreplacedStops.NewlyMisplaced(before[name], after[name]);
-            if (misplaced.Count == 0 || UnreplacedStops.Describe(misplaced, situation.Book.InstancesOf(name), table) is not { } stop)
+            if (misplaced.Count == 0 || UnreplacedStops.Describe(misplaced, instances, table) is not { } stop)
                 continue;
             stop.Advice.AddRange(advice.Concat(RuleAdvice.For(after[name].Service, table.Nodes, situation.Catalog.Services.Keys)));
-            yield return stop;
+            reply.Stops.Add(stop);
         }
+        return reply;
     }
 
     // A horde's set sees only assigned attributes.

@@ -11,6 +11,12 @@ internal static class UnreplacedStops
     public static List<Misplacement> NewlyMisplaced(ServicePlan before, ServicePlan after) =>
         [.. after.Misplaced.ExceptBy(before.Misplaced.Select(it => it.Slot.Index), it => it.Slot.Index)];
 
+    /// <summary>The exclusive instances that a plan moves.</summary>
+    public static IEnumerable<Misplacement> Interrupted(ServicePlan plan, IEnumerable<PlacedInstance> instances) =>
+        from instance in instances
+        where instance.Assignment.Exclusive && plan.Slots.Any(slot => slot.Index == instance.Assignment.Index && slot.Node != instance.Node)
+        select new Misplacement(instance.Slot, MisplacementKind.NodeRemoved, "it moves");
+
     /// <summary>Null if none of them is up.</summary>
     public static UnreplacedStop? Describe(IEnumerable<Misplacement> misplaced, IEnumerable<PlacedInstance> instances, PlanningTable table)
     {

@@ -30,13 +30,13 @@ internal sealed class ExpectedNodes
     /// <summary>When <see cref="GiveUpOverdue"/> has something to do.</summary>
     public Instant Due => Awaited.Count == 0 ? Instant.Never : Awaited.Min(it => it.Since) + MissingFor;
 
-    /// <summary>Call it when a node has come, or has a new name.</summary>
+    /// <summary>Call it when a node has come, or has a new name or release.</summary>
     public void Review() => _isChanged = true;
 
     public void Lose(NodeRecord node, Instant now)
     {
         var lists = node.Instances.Values.Where(it => !it.HasExited).Select(it => (it.Assignment ?? it.Origin)?.List).OfType<string>();
-        var record = new ExpectedNode { Version = Version, Name = node.Inventory.Name, ListsKnown = true };
+        var record = new ExpectedNode(RecordOf(node)) { ListsKnown = true };
         record.Lists.AddRange(lists.Distinct().Order(StringComparer.Ordinal));
         _absent[node.Id] = new Absence(node.Id, record, now, _intent.Nodes.ContainsKey(node.Id));
         _isChanged = true;
@@ -82,9 +82,11 @@ internal sealed class ExpectedNodes
         bool IsDrained(Absence absence) => intent.Drains.ContainsKey(absence.Node);
     }
 
+    private static ExpectedNode RecordOf(NodeRecord node) => new() { Version = Version, Name = node.Inventory.Name, Level = node.Report.Level };
+
     private IEnumerable<InfoWrite> FindWrites(NodeBook book)
     {
-        var present = book.Nodes.Values.Select(node => (node.Id, Record: new ExpectedNode { Version = Version, Name = node.Inventory.Name }));
+        var present = book.Nodes.Values.Select(node => (node.Id, Record: RecordOf(node)));
         foreach (var (id, record) in present.Concat(Absent.Select(it => (it.Node, it.Record))))
         {
             var key = IntentKeys.Nodes + id;

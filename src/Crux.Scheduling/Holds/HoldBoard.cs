@@ -57,7 +57,7 @@ internal sealed class HoldBoard
             _nodes.Update(intent, book, now, nowUnixMs);
             Expected.Update(intent, book, now);
             if (intent.Proctor is { TablesAllowed: false })
-                _store.AllowsTables = haveAllReported && Expected.Awaited.Count == 0 && book.Nodes.Values.All(node => node.Report.Level > 0);
+                _store.AllowsTables = haveAllReported && AreAllUpgraded(intent, book);
         }
         Restraint = _isStarting ? Restraint.Starting
             : _store.Find(intent) is not null ? Restraint.StoreInDoubt
@@ -89,6 +89,11 @@ internal sealed class HoldBoard
             UntilUnixMs = ofStore is null ? nowUnixMs + (long)(_nodes.Due - now).TotalMilliseconds : 0,
         };
     }
+
+    // A node that is switched off may return with release 0.2.0, and lead. One that was drained before the upgrade is known by that alone.
+    private bool AreAllUpgraded(IntentSnapshot intent, NodeBook book) =>
+        book.Nodes.Values.All(node => node.Report.Level > 0) && Expected.Absent.All(node => node.Record.Level > 0)
+        && intent.Drains.Keys.All(node => book.Nodes.ContainsKey(node) || intent.Nodes.ContainsKey(node));
 
     // A later proctor always waits the grace: the last leader may only be restarting its daemon, and is in no view meanwhile.
     // In a large flock it also waits for as long as deans keep arriving.

@@ -98,5 +98,5 @@ internal sealed class JobStep : ServiceStep
     // One that has begun may finish, whatever happens to its statement or its node.
     private bool Stays(PlacedInstance instance, HashSet<int> done) =>
         done.Contains(instance.Assignment.Index) ? instance.State == InstanceStates.Exited && !Facts.IsDraining(instance.Node)
-        : HasEnded(instance) || instance.Assignment.Restart >= Facts.Intent.Restarts.GetValueOrDefault(Service.Name);
+        : HasEnded(instance) || !Facts.Intent.HasRestarted(Service.Name, instance.Assignment.Restart);
 }

@@ -92,10 +92,9 @@ internal sealed class ProctorMachine
         if (before is null)
             _holds.Meet(report, Intent, now, _unixMsOf(now));
         if (before is null || !before.Inventory.Equals(report.Inventory))
-        {
             _services.ReplanAll();
+        if (before is not null && (before.Inventory.Name, before.Report.Level) != (report.Inventory.Name, report.Level))
             _holds.Expected.Review();
-        }
         if (before is not { AwaySince: null } || isFirst)
             _shares.MarkConnected(from);
         if (before is not null && (!before.Report.Fetched.Equals(report.Fetched) || !before.Report.Prepared.Equals(report.Prepared)))
@@ -145,7 +144,7 @@ internal sealed class ProctorMachine
         var situation = SituationAt(now);
         _services.Step(situation);
         var isActing = situation.Restraint != Restraint.Starting;
-        var shares = isActing ? _shares.Compose(situation) : [];
+        var shares = isActing ? _shares.Compose(situation, _services.Queue.Contains) : [];
         var transaction = isActing ? _writes.Next(situation, FindWrites(situation, ConcludeEnvoys(situation))) : null;
         Snapshot = SnapshotOf(situation, members);
         return new ProctorStep(Snapshot, shares, transaction);

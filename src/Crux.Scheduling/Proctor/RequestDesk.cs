@@ -39,14 +39,16 @@ internal sealed class RequestDesk(ServiceQueue queue, Dependents dependents)
     {
         var verdict = default(ChangeVerdict);
         var record = new RequestIntake(situation.Catalog, FindRefusal, situation.NowUnixMs).Take(versions, instances);
-        if (record.Refusal.Length > 0 || verdict is not { Shrinks: true })
+        if (record.Refusal.Length > 0 || verdict is null or { Shrinks: false, Interrupts: false })
             return (record, null);
 
         // A fixed count needs no order. A count of nodes does, since the reconciler can't tell why it has fallen.
         var counting = dependents.Of(versions.Name).Where(name => situation.Catalog.Services.GetValueOrDefault(name)?.Effective is
             { Statement: { On: null, CountsNodes: true } });
-        var order = new StopOrder { SurplusOnly = true, Services = { verdict.Plan.Service.CountsNodes ? counting.Prepend(versions.Name) : counting } };
-        return (record, order.Services.Count == 0 ? null : StopOrderRules.Write($"count-{versions.Name}", order));
+        var order = new StopOrder { SurplusOnly = true, Services = { counting.Where(_ => verdict.Shrinks) } };
+        if (verdict.Interrupts || verdict.Plan.Service.CountsNodes)
+            order.Services.Add(versions.Name);
+        return (record, order.Services.Count == 0 ? null : StopOrderRules.Write($"request-{versions.Name}", order));
 
         string? FindRefusal(ListedService next)
         {

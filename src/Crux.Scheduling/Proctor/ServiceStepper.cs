@@ -25,6 +25,12 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
     {
         var versions = situation.Catalog.Services.GetValueOrDefault(name);
         var refused = NoteRefusals(name, versions?.Effective, situation);
+        // A job that a node has on its disk must not start from a store that may not know of its success.
+        foreach (var record in situation.Restraint == Restraint.StoreInDoubt ? situation.Book.RecordsOf(name).ToList() : [])
+        {
+            if (record is { Assignment.Run: not 0, Report.Started: false })
+                assigner.Stop(record.Node, record.Id);
+        }
         var instances = situation.Book.InstancesOf(name);
         var volumes = situation.VolumesOf(name);
         var outcome = versions?.Effective is { } service
@@ -116,8 +122,9 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
             NeedsSignature = step.Prepares.Count > 0 && facts.Signatures.CheckService(facts.Service) is not null,
             Outdated = step.Outdated,
             OutOfPlace = step.OutOfPlace,
-            // An envoy or a rollout may delay a stop.
-            IsStopping = facts.Instances.Any(it => !slots.Contains(it.Assignment.Index) && !step.OutOfPlace.ContainsKey(it.Assignment.Id)),
+            // An envoy, a rollout or the check of the next node may delay a stop.
+            IsStopping = facts.Instances.Any(it => !slots.Contains(it.Assignment.Index) && !step.OutOfPlace.ContainsKey(it.Assignment.Id))
+                || UnreplacedStops.Interrupted(facts.Plan, facts.Instances).Any(),
             Duties = ServiceDuties.Of(facts, step),
         };
     }

@@ -61,13 +61,21 @@ internal sealed class ShareComposer(ulong epoch)
     /// <summary>Has every node sent its share again.</summary>
     public void ReviewAll(NodeBook book) => _connected.UnionWith(book.Nodes.Keys);
 
-    public List<(NodeId Node, Share Share)> Compose(Situation situation)
+    /// <param name="isStale">Whether something has changed about a service since its last step.</param>
+    public List<(NodeId Node, Share Share)> Compose(Situation situation, Func<string, bool> isStale)
     {
         // The files and the values of a store in doubt may be older than those that a node has, so it keeps its share if it can.
         var due = situation.Restraint == Restraint.StoreInDoubt ? _changed : _changed.Union(_connected).Union(_toCompare);
         var shares = new List<(NodeId, Share)>();
+        var delayed = new List<NodeId>();
         foreach (var node in due.Select(situation.Book.Nodes.GetValueOrDefault).OfType<NodeRecord>().Where(node => node.AwaySince is null))
         {
+            // With any share, a restarted dean starts the jobs on its disk. They may have finished elsewhere, which only their step shows.
+            if (node.Report.Restarted && node.Assigned.Any(instance => instance.Assignment!.Run != 0 && isStale(instance.Service)))
+            {
+                delayed.Add(node.Id);
+                continue;
+            }
             var duties = DutiesOf(node, situation);
             if (!_changed.Contains(node.Id) && !_connected.Contains(node.Id) && duties.Equals(_sent.GetValueOrDefault(node.Id)))
                 continue;
@@ -77,6 +85,7 @@ internal sealed class ShareComposer(ulong epoch)
         _changed.Clear();
         _connected.Clear();
         _toCompare.Clear();
+        _changed.UnionWith(delayed);
         return shares;
     }
 

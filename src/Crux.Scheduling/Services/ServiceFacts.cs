@@ -65,7 +65,7 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
 
     /// <summary>Whether no update and no restart has asked to replace an instance.</summary>
     public bool IsCurrent(PlacedInstance instance) =>
-        IsNew(instance) && instance.Assignment.Restart >= Intent.Restarts.GetValueOrDefault(Service.Name);
+        IsNew(instance) && !Intent.HasRestarted(Service.Name, instance.Assignment.Restart);
 
     /// <summary>What a new instance must wait for; null if nothing. It claims the instance's volumes.</summary>
     public string? FindObstacle(Slot slot) => Unmet ?? (Refusals.TryGetValue(slot.Node, out var reason) ? $"a node that refused it: {reason}" : Volumes.Claim(slot, Service));

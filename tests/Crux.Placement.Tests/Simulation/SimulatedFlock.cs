@@ -70,6 +70,19 @@ internal sealed class SimulatedFlock
     /// <param name="program">How it behaves; see <see cref="SimulatedNode"/>.</param>
     public static MusterRecord Build(int version, string program = "web") => new() { Horde = "mill", Api = "web1", Instance = $"web1_{version}", Checksum = $"sha256:{version:x64}", Exec = program };
 
+    /// <summary>Signs a list and its table.</summary>
+    public static ListChange ChangeOf(IntentSnapshot intent, ListBody body, bool withTable = true)
+    {
+        var signed = Sign(ListFormat.Kind, body, key: null);
+        return ListChange.Apply(intent, new Document(signed), withTable ? TableOf(signed) : null);
+    }
+
+    public static ServiceTable? TableOf(byte[] signed)
+    {
+        lock (KeyGate)
+            return ServiceTables.Sign(Key, FlockId, signed);
+    }
+
     public static byte[] Sign(string text, OperatorKey? key = null) => Sign(ListFormat.Kind, Body(text), key);
 
     /// <param name="template">The text of the template "t".</param>
@@ -79,7 +92,7 @@ internal sealed class SimulatedFlock
     /// <param name="withTable">False as from the crux of release 0.2.0.</param>
     public void Apply(string text, bool allowsStop = false, string name = "shop", bool withTable = true)
     {
-        var change = ChangeOf(text, name, withTable);
+        var change = ChangeOf(Proctor.Intent, new(Body(text)) { Name = name }, withTable);
         if (!change.ChangesNothing(Signatures))
             Commit(change.ToTransaction(allowsStop, default).Writes);
         else if (allowsStop)
@@ -88,7 +101,7 @@ internal sealed class SimulatedFlock
 
     /// <summary>What <c>crux apply</c> would be refused for.</summary>
     public StopReply Check(string text) =>
-        Check(new StopQuery { Lists = { ChangeOf(text, "shop", withTable: true).ChangedDocuments.Select(Document.BytesOf) } });
+        Check(new StopQuery { Lists = { ChangeOf(Proctor.Intent, Body(text)).ChangedDocuments.Select(Document.BytesOf) } });
 
     public StopReply Check(StopQuery query) => StopCheck.Answer(query, Proctor.Snapshot.Situation, Proctor.Snapshot.Table);
 
@@ -105,7 +118,7 @@ internal sealed class SimulatedFlock
     /// <summary>Replaces the store, as <c>crux info restore</c> does. A null backup gives the store of a second birth.</summary>
     public void Restore(InfoListing? backup, bool holds = false)
     {
-        Store = SimulatedStore.Restored(backup, backup is null ? 0 : Proctor.Intent.Generation + 1);
+        Store = new SimulatedStore(backup, backup is null ? 0 : Proctor.Intent.Generation + 1);
         if (holds)
             Store.Commit([new(IntentKeys.StoreHold, new HoldRecord { Version = 1, Cause = HoldCause.Restore }.ToByteArray())]);
         ReplaceProctor();
@@ -175,7 +188,7 @@ internal sealed class SimulatedFlock
                 Report(node);
             Plan(delivers);
             _sent ??= _wanted;
-            if (IsStoreUp && Interlocked.Exchange(ref _sent, null) is { } sent && Store.Holds(sent))
+            if (IsStoreUp && Interlocked.Exchange(ref _sent, null) is { } sent)
                 CommitOrRefuse(sent);
         }
     }
@@ -219,7 +232,7 @@ internal sealed class SimulatedFlock
                 continue;
             }
             SentBytes += _streams[id].Carry(share, node.Level);
-            node.Take(_streams[id].LastShare!, new(FlockId, PresentRoleOf) { Self = id });
+            Assert.True(node.TryTake(_streams[id].LastShare!, new(FlockId, PresentRoleOf) { Self = id }), "A dean refused a current share.");
         }
     }
 
@@ -231,7 +244,9 @@ internal sealed class SimulatedFlock
 
     private void Begin(TermEnd last)
     {
-        Store.Commit(EpochRules.Raise(IntentSnapshot.Of(Store.List()), last, ++_storeIds, UnixMsOf(Now)).Transaction.Writes);
+        var intent = IntentSnapshot.Of(Store.List());
+        var raise = EpochRules.Raise(intent, last, ++_storeIds, UnixMsOf(Now)).Transaction;
+        Assert.NotNull(Store.TryCommit(raise, out _) ?? Store.TryCommit(WritePlanner.FromReserve(raise, intent), out _));
         Proctor = new ProctorMachine(IntentSnapshot.Of(Store.List()), new(FlockId, PresentRoleOf), Now, UnixMsOf);
         _leases = new LeaseBook(Proctor.Epoch, Now);
         _wanted = null;
@@ -240,17 +255,10 @@ internal sealed class SimulatedFlock
 
     private void CommitOrRefuse(InfoTransaction transaction)
     {
-        if (Store.HasRoomFor(transaction))
-            Commit(transaction.Writes);
-        else
+        if (Store.TryCommit(transaction, out var isFull) is { } batch)
+            Proctor.Take(batch, Now);
+        else if (isFull)
             Proctor.NoteRefusal(transaction, "Group info is full.", Now);
-    }
-
-    private ListChange ChangeOf(string text, string name, bool withTable)
-    {
-        var signed = Sign(ListFormat.Kind, new ListBody(Body(text)) { Name = name }, key: null);
-        lock (KeyGate)
-            return ListChange.Apply(Proctor.Intent, new Document(signed), withTable ? ServiceTables.Sign(Key, FlockId, signed) : null);
     }
 
     private OperatorRole PresentRoleOf(Id128 signer) => _removed.Contains(signer) ? OperatorRole.None : RoleOf(signer);
@@ -265,5 +273,5 @@ internal sealed class SimulatedFlock
             return SignedDocument.Sign(key ?? Key, kind, FlockId, body.ToByteArray());
     }
 
-    private void Commit(IReadOnlyList<InfoWrite> writes) => Proctor.Take(Store.Commit(writes), Now);
+    public void Commit(IReadOnlyList<InfoWrite> writes) => Proctor.Take(Store.Commit(writes), Now);
 }

@@ -16,6 +16,11 @@ internal sealed class SimulatedNode(int number)
     private readonly Dictionary<string, CallReport> _calls = [];
     private int _pids;
 
+    /// <summary>Raised before the dean stops or starts an instance.</summary>
+    public event Action<InstanceStatus>? Stopping;
+
+    public event Action<InstanceSpec>? Starting;
+
     public NodeId Id { get; } = new(0, (ulong)number);
 
     public string Name { get; } = $"n{number}";
@@ -71,10 +76,16 @@ internal sealed class SimulatedNode(int number)
 
     public IEnumerable<InstanceStatus> Running => _processes.Values.Select(it => it.Status).Where(status => status.Pid != 0);
 
+    /// <summary>The instances that have not been stopped, each with its program.</summary>
+    public IEnumerable<(InstanceStatus Status, string Program)> Programs =>
+        _processes.Values.Where(it => it.Status.Phase != InstancePhase.Stopped).Select(it => (it.Status, it.Spec.Command[0].Parts[0].Literal));
+
     public void PowerOff()
     {
         (IsPowered, Dean) = (false, new DeanMachine(Dean.Share, []));
-        _processes.Clear();
+        // The launcher keeps the result of a job across a reboot.
+        foreach (var (id, _) in _processes.Where(it => !it.Value.Spec.Job || it.Value.Status.Phase != InstancePhase.Exited).ToList())
+            _processes.Remove(id);
     }
 
     /// <summary>What the launcher does when the machine shuts down, while the daemon still runs.</summary>
@@ -107,16 +118,26 @@ internal sealed class SimulatedNode(int number)
         IEnumerable<Staging> OffersOf(string service) => Offers.Where(it => ServiceNames.ApiOf(it.Instance) == service).Select(it => it.Staging);
     }
 
-    /// <summary>What the dean's driver does with a share.</summary>
-    public void Take(Share offer, Signatures signatures)
+    /// <summary>What the dean's driver does with a share. False if the share is outdated.</summary>
+    public bool TryTake(Share offer, Signatures signatures)
     {
         var before = Dean.Share ?? new DeanShare(new StoredShare(), []);
-        var share = before.Take(offer, signatures) ?? throw new InvalidOperationException("A dean refused a current share.");
+        if (before.Take(offer, signatures) is not { } share)
+            return false;
         Dean.Share = DiskProblem is null ? share : share.RefuseNew(before, DiskProblem);
         SharesTaken++;
+        return true;
     }
 
-    public void ExtendLease(string id, Instant until) => _processes[id] = _processes[id] with { Lease = until };
+    public void ExtendLease(string id, Instant until)
+    {
+        if (_processes.TryGetValue(id, out var process))
+            _processes[id] = process with { Lease = Instant.Max(until, process.Lease) };
+    }
+
+    /// <summary>The instances that may run under a lease now.</summary>
+    public IEnumerable<InstanceStatus> LeaseHolders(Instant now) =>
+        _processes.Values.Where(it => it.Lease > now && it.Status.Phase != InstancePhase.Stopped).Select(it => it.Status);
 
     public void Step(Instant now)
     {
@@ -142,10 +163,15 @@ internal sealed class SimulatedNode(int number)
         }
         Dean.Statuses = [.. _processes.Values.Select(it => it.Status.Clone())];
         var (starts, stops) = Dean.Step(now);
-        stops.ForEach(id => _processes[id].Status.Phase = InstancePhase.Stopping);
+        foreach (var status in stops.Select(id => _processes[id].Status))
+        {
+            Stopping?.Invoke(status);
+            status.Phase = InstancePhase.Stopping;
+        }
         foreach (var spec in starts)
         {
             StartRequests++;
+            Starting?.Invoke(spec);
             var refusal = ProgramOf(spec) == "missing" || Lacks.Contains(spec.Command[0].Parts[0].Literal) ? "No such program." : Refusal;
             if (refusal.Length == 0)
                 _processes[spec.Id] = (spec, new InstanceStatus { Id = spec.Id, Instance = spec.Instance, Index = spec.Index, Ports = { spec.Ports.ToDictionary(port => port.Name, port => port.Number) } }, Instant.Zero);

@@ -1,56 +1,71 @@
+using Crux.Intent;
 using Crux.Store;
 using Crux.Store.Recovery;
+using Crux.Store.State;
+using Crux.Store.Wire;
+using Google.Protobuf;
 
 namespace Crux.Placement.Tests.Simulation;
 
-/// <summary>A model of group info: keys with revisions, conditions, and a limit on its size.</summary>
+/// <summary>The real state machine of group info, with its conditions and its limit, but without the Raft group around it.</summary>
 internal sealed class SimulatedStore
 {
-    private const int KeyOverheadBytes = 128;
+    private const string Filler = "apps/filler/";
 
-    private readonly SortedDictionary<string, InfoEntry> _entries = new(StringComparer.Ordinal);
+    private static readonly byte[] Zeros = new byte[InfoLimits.MaxValueBytes];
 
-    public long Revision { get; private set; }
+    private readonly InfoState _state;
+    private long _index;
 
-    public long SizeBytes { get; private set; }
-
-    /// <summary>At this size only transactions that don't make it larger succeed.</summary>
-    public long LimitBytes { get; set; } = long.MaxValue;
-
-    public InfoListing List() => new([.. _entries.Values], Revision);
-
-    /// <summary>A store with the keys of a backup, or with none if it is null, as after a second birth.</summary>
-    public static SimulatedStore Restored(InfoListing? backup, long generation)
+    /// <param name="backup">Null for a store without keys, as after a second birth.</param>
+    /// <param name="generation">0 unless it is restored.</param>
+    public SimulatedStore(InfoListing? backup = null, long generation = 0)
     {
-        var store = new SimulatedStore { Revision = RestoreOrders.FirstRevisionOf(generation) };
-        foreach (var entry in backup?.Entries ?? [])
-            store._entries[entry.Key] = entry;
-        store.SizeBytes = store._entries.Values.Sum(entry => SizeOf(entry.Key, entry.Value.Length));
-        return store;
+        var items = (backup?.Entries ?? []).Select(it => new Item { Key = it.Key, Value = ByteString.CopyFrom(it.Value.Span), Revision = it.Revision });
+        var image = new StateImage { Revision = RestoreOrders.FirstRevisionOf(generation), Items = { items } };
+        _state = new InfoState(image.ToByteString(), historyRevisions: 1);
     }
 
-    public bool Holds(InfoTransaction transaction) =>
-        transaction.Conditions.All(condition => (_entries.GetValueOrDefault(condition.Key)?.Revision ?? 0) == condition.Revision);
+    public long SizeBytes => _state.SizeBytes;
 
-    public bool HasRoomFor(InfoTransaction transaction) => GrowthOf(transaction.Writes) is var growth && (growth <= 0 || SizeBytes + growth <= LimitBytes);
+    public long Revision => _state.Revision;
 
-    public InfoBatch Commit(IReadOnlyList<InfoWrite> writes)
+    public InfoListing List() =>
+        new([.. _state.List(IntentKeys.All).Select(item => new InfoEntry(item.Key, item.Value.Memory, item.Revision))], Revision);
+
+    /// <summary>Null if a condition does not hold, or the store has no room.</summary>
+    public InfoBatch? TryCommit(InfoTransaction transaction, out bool isFull)
     {
-        Assert.Distinct(writes.Select(write => write.Key));
-        SizeBytes += GrowthOf(writes);
-        Revision++;
-        foreach (var write in writes)
+        var command = new Command
         {
-            if (write.Value is null)
-                _entries.Remove(write.Key);
-            else
-                _entries[write.Key] = new InfoEntry(write.Key, write.Value, Revision);
-        }
-        return new InfoBatch(Revision, writes);
+            Conditions = { transaction.Conditions.Select(it => new Condition { Key = it.Key, Revision = it.Revision }) },
+            Writes = { transaction.Writes.Select(it => it.Value is null ? new Write { Key = it.Key } : Put(it.Key, it.Value)) },
+        };
+        Assert.Null(InfoLimits.FindProblem(command));
+        var receipt = Apply(command);
+        isFull = receipt.Code == ReplyCode.Refused;
+        return receipt.Succeeded ? new InfoBatch(receipt.Revision, transaction.Writes) : null;
     }
 
-    private static long SizeOf(string key, int? valueBytes) => KeyOverheadBytes + key.Length + valueBytes ?? 0;
+    public InfoBatch Commit(IReadOnlyList<InfoWrite> writes) =>
+        TryCommit(new([], writes), out _) ?? throw new InvalidOperationException("The store is full.");
 
-    private long GrowthOf(IEnumerable<InfoWrite> writes) =>
-        writes.Sum(write => SizeOf(write.Key, write.Value?.Length) - SizeOf(write.Key, _entries.GetValueOrDefault(write.Key)?.Value.Length));
+    /// <summary>Takes up all room that is left, to the last byte if a key fits.</summary>
+    public void Fill()
+    {
+        while (InfoLimits.MaxStoreBytes - SizeBytes - InfoState.SizeOf($"{Filler}{_index}", ByteString.Empty) is >= 0 and var room)
+            Apply(new Command { Writes = { Put($"{Filler}{_index}", Zeros.AsMemory(0, (int)Math.Min(room, Zeros.Length))) } });
+    }
+
+    /// <summary>Undoes <see cref="Fill"/>.</summary>
+    public void Free() => Apply(new Command { Writes = { _state.List(Filler).Select(item => new Write { Key = item.Key }).ToList() } });
+
+    private static Write Put(string key, ReadOnlyMemory<byte> value) => new() { Key = key, Value = UnsafeByteOperations.UnsafeWrap(value) };
+
+    private Receipt Apply(Command command)
+    {
+        command.AfterIndex = _index++;
+        command.Id = ByteString.CopyFrom(BitConverter.GetBytes(_index));
+        return _state.Apply(_index, command);
+    }
 }
