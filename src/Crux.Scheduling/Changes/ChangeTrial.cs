@@ -1,5 +1,6 @@
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
+using Crux.Khan.Model;
 using Crux.Khan.Planning;
 
 namespace Crux.Scheduling.Changes;
@@ -22,7 +23,9 @@ internal sealed class ChangeTrial(Situation situation, PlanningTable table)
         // Both plans see the same nodes, so they differ only by what the operator has changed.
         var present = changed.Select(service => situation.Catalog.Services.GetValueOrDefault(service.Name)?.Effective).OfType<ListedService>();
         var before = situation.PlanAll(table, present);
-        var requested = situation with { IsRequest = true };
+        // An instance that the nodes have put out of place is not interrupted for a change that leaves its rules alone.
+        var ruled = changed.Where(it => before.GetValueOrDefault(it.Name) is not { Misplaced.Count: > 0 } plan || plan.Service.Lines[0] != it.Statement.Lines[0]);
+        var requested = situation with { Movable = ruled.Select(service => service.Name).ToHashSet() };
         var after = requested.PlanAll(table, changed);
 
         // A service that comes later in the order, or in another list, may have made room by shrinking.
@@ -61,8 +64,9 @@ internal sealed class ChangeTrial(Situation situation, PlanningTable table)
         var unasked = misplaced.Where(it => it.Kind != MisplacementKind.BeyondCount || !LowersOnlyTheCount(before, after));
         var stop = UnreplacedStops.Describe(unasked, instances, table);
         stop?.Advice.AddRange(RuleAdvice.For(service.Statement, table.Nodes, situation.Catalog.Services.Keys));
-        // A count of nodes may turn out lower only when the absent nodes are back.
-        var isRecounted = situation.Absent.Count > 0 && !before.Service.Count.Equals(after.Service.Count);
+        // A lower percentage may give fewer instances only when the absent nodes are back.
+        var isRecounted = situation.Absent.Count > 0
+            && before.Service.Count is Count.Percent was && after.Service.Count is Count.Percent now && now.Value < was.Value;
         return new(service, after, stop, shortage, problem)
         {
             Shrinks = misplaced.Count > 0 || after.Wanted < before.Wanted || isRecounted,

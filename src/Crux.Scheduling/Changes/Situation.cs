@@ -23,8 +23,8 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
     /// <summary>Other hordes than the stored ones, for trying a change.</summary>
     public HordeBook? TriedHordes { get; init; }
 
-    /// <summary>Whether the plan is that of a change which an operator asks for, and which may therefore interrupt an instance.</summary>
-    public bool IsRequest { get; init; }
+    /// <summary>For trying a change: the services whose exclusive instance the operator's request may move.</summary>
+    public IReadOnlySet<string>? Movable { get; init; }
 
     public IntentSnapshot Intent => Catalog.Intent;
 
@@ -93,7 +93,7 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
 
     // An exclusive instance stops before its replacement starts, so only a request moves it: a drain, a restart, an update or an order.
     private bool IsPinned(PlacedInstance instance, ListedService service) =>
-        !IsRequest && instance is { Assignment.Exclusive: true, IsUp: true }
+        Movable?.Contains(service.Name) != true && instance is { Assignment.Exclusive: true, IsUp: true }
         && instance.Assignment.Digest == service.Digest && !Intent.HasRestarted(service.Name, instance.Assignment.Restart)
         && !Intent.Drains.ContainsKey(instance.Node);
 

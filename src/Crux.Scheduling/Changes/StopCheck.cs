@@ -43,18 +43,19 @@ internal static class StopCheck
     {
         var hordes = query.HordeRecords.Aggregate(
             situation.Intent.Hordes, (book, record) => book.With(HordeKeys.Of(record), record.Delete ? null : SignedBodies.Unsigned(record), 0));
-        var changed = situation with { IsRequest = true, TriedHordes = hordes, Book = WithAttributes(query, situation.Book) };
+        var changed = situation with { TriedHordes = hordes, Book = WithAttributes(query, situation.Book) };
         var services = situation.Catalog.Effective.Where(service => !service.IsJob).ToList();
         var table = changed.NewTable(changed.PlanNodes());
         var before = situation.PlanAll(situation.NewTable(situation.PlanNodes()), services);
-        var after = changed.PlanAll(table, services);
+        var inPlace = before.Where(it => it.Value.Misplaced.Count == 0).Select(it => it.Key).ToHashSet();
+        var after = (changed with { Movable = inPlace }).PlanAll(table, services);
 
         var advice = query.HordeRecords.SelectMany(record => AdviceOn(record, hordes, table.Nodes)).ToList();
         var reply = new StopReply();
         foreach (var name in services.Select(service => service.Name))
         {
             var instances = situation.Book.InstancesOf(name);
-            if (before[name].Misplaced.Count == 0 && UnreplacedStops.Describe(UnreplacedStops.Interrupted(after[name], instances), instances, table) is { } move)
+            if (UnreplacedStops.Describe(UnreplacedStops.Interrupted(after[name], instances), instances, table) is { } move)
                 reply.Moves.Add(move);
             var misplaced = UnreplacedStops.NewlyMisplaced(before[name], after[name]);
             if (misplaced.Count == 0 || UnreplacedStops.Describe(misplaced, instances, table) is not { } stop)

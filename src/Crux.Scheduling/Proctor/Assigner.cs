@@ -60,6 +60,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
             MemoryBytes = program.MemoryBytes,
             Volumes = { program.Volumes.Select(volume => volume.Name) },
             Run = service.IsJob ? facts.Intent.Jobs[service.Name].Runs[0].StartedUnixMs : 0,
+            Follows = { service.Statement.On is null ? [] : service.Statement.PlacedAfter() },
             StandIn = facts.Restraint == Restraint.NodesMissing,
         };
     }

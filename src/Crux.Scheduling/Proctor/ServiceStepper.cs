@@ -60,6 +60,7 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
                 Volumes = volumes,
                 Refusals = situation.Refusals.Active(name, situation.Now).ToDictionary(),
                 Signatures = situation.Catalog.Signatures,
+                IsListed = situation.Catalog.Services.ContainsKey,
                 Restraint = situation.Restraint,
                 Witnesses = versions.Record?.MovesCallers == true ? ServiceDuties.WitnessesOf(plan, records, situation.Book) : [],
                 IsPreviousRefused = versions.Previous is { } previous && refused.Contains(previous.Digest),

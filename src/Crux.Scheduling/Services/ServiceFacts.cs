@@ -31,6 +31,9 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
 
     public required Signatures Signatures { get; init; }
 
+    /// <summary>Whether a list runs another service.</summary>
+    public required Func<string, bool> IsListed { get; init; }
+
     /// <summary>During a rollout, the connected nodes that run the service or have a client of it.</summary>
     public IReadOnlyList<NodeRecord> Witnesses { get; init; } = [];
 

@@ -18,13 +18,16 @@ internal static class StopRules
             return false;
         var isSurplus = misplacement.Kind != MisplacementKind.NoOtherNode;
         var orders = facts.Intent.StopOrders.Values.Where(order => order.Covers(facts.Service) && order.Covers(instance.Node));
-        if (orders.Any(order => isSurplus || !order.SurplusOnly))
+        // Without the operator's flag, an order covers no instance that is up and whose node a rule has removed.
+        var isUnwanted = misplacement.Kind == MisplacementKind.BeyondCount || (isSurplus && !instance.IsUp);
+        if (orders.Any(order => isUnwanted || !order.SurplusOnly))
             return true;
         if (!isSurplus)
             return false;
 
-        // The other service's instance has stopped under these same rules.
-        var follows = misplacement.Kind == MisplacementKind.LeftBehind;
+        // The other service's instance has stopped under these same rules, unless its name is mistyped.
+        var follows = misplacement.Kind == MisplacementKind.LeftBehind
+            && facts.Plan.Service.PlacedAfter().All(name => facts.IsListed(name) || instance.Assignment.Follows.Contains(name));
         var isReverted = facts.Versions.Record?.IsBackwards == true && !facts.IsNew(instance);
         return follows || facts.IsDraining(instance.Node) || isReverted || IsReplaced(facts, misplacement, instance);
     }

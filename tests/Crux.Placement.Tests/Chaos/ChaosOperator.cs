@@ -147,6 +147,9 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
             return false;
         if ((allowsStop || !change.ChangesNothing(SimulatedFlock.Signatures)) && !world.TryWrite(change.ToTransaction(allowsStop, default).Writes))
             return false;
+        // A revert also undoes the count that came with the failed version.
+        if (wishes.Crashing is "web1" or "part1" && (wishes.Web, wishes.Percent) != (Wishes.Web, Wishes.Percent))
+            oracle.Request(wishes.Crashing);
         Wishes = wishes;
         _mustApplyAgain |= wishes != wishes.Corrected;
         return true;
@@ -184,7 +187,12 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
     }
 
     // The others keep serving until their replacement does. New instances of a percentage also replace those beyond it.
-    private void RequestReplacement(string service) => oracle.Request((name, _, _) => name == service && (name == "part1" || Wishes.StopFirst.Contains(name)));
+    private void RequestReplacement(string service)
+    {
+        oracle.RequestReplacement(service);
+        if (service == "part1" || Wishes.StopFirst.Contains(service))
+            oracle.Request(service);
+    }
 
     private void Mistype(string service, bool allowsStop)
     {

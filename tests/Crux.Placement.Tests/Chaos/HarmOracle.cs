@@ -10,9 +10,14 @@ internal sealed class HarmOracle
     /// <summary>A replacement that served may be lost again before the stop arrives, but not longer ago than this.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(75);
 
+    /// <summary>The longest time from a report to the share that follows from it.</summary>
+    private static readonly TimeSpan NewsDelay = TimeSpan.FromSeconds(40);
+
     private readonly ChaosWorld _world;
     private readonly List<Func<string, int, SimulatedNode, bool>> _requests = [];
     private readonly Dictionary<(string Service, int Index), Dictionary<(NodeId, string), Instant>> _served = [];
+    private readonly Dictionary<(NodeId, int Pid), Instant> _servesSince = [];
+    private readonly HashSet<string> _replaced = [];
 
     public HarmOracle(ChaosWorld world)
     {
@@ -36,7 +41,14 @@ internal sealed class HarmOracle
 
     public void Request(string service) => Request((name, _, _) => name == service);
 
-    public void ForgetRequests() => _requests.Clear();
+    /// <summary>Proctor replaces an instance at once if it is not known to serve, and that news takes time.</summary>
+    public void RequestReplacement(string service) => _replaced.Add(service);
+
+    public void ForgetRequests()
+    {
+        _requests.Clear();
+        _replaced.Clear();
+    }
 
     private static string ServiceOf(InstanceStatus status) => ServiceNames.ApiOf(status.Instance);
 
@@ -53,6 +65,7 @@ internal sealed class HarmOracle
 
         foreach (var (node, status, service) in running.Where(it => it.Status.Phase == InstancePhase.Serving))
         {
+            _servesSince.TryAdd((node.Id, status.Pid), _world.Now);
             _served.TryAdd((service, status.Index), []);
             _served[(service, status.Index)][(node.Id, status.Id)] = _world.Now;
         }
@@ -68,7 +81,8 @@ internal sealed class HarmOracle
         // Two instances of these never serve together, so one that served earlier is no replacement.
         var since = service is "db1" or "kv1" or "ledger1" ? _world.Now : _world.Now - Memory;
         var isReplaced = others.Any(it => it.Value >= since);
-        var isRequested = _requests.Exists(covers => covers(service, status.Index, node));
+        var isYoung = _world.Now - _servesSince.GetValueOrDefault((node.Id, status.Pid), _world.Now) < NewsDelay;
+        var isRequested = _requests.Exists(covers => covers(service, status.Index, node)) || (isYoung && _replaced.Contains(service));
         Assert.True(isReplaced || isRequested, $"{status.Id} on {node.Name} was stopped, and nobody asked for that.");
     }
 }
