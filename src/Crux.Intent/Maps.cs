@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 
 namespace Crux.Intent;
 
-/// <summary>Immutable maps in a fixed order. Setting a new object always changes the map, so a reference tells whether anything was written.</summary>
+/// <summary>
+/// Immutable maps in a fixed order. Setting a new object always changes the map, so a reference tells whether anything was written.
+/// </summary>
 internal static class Maps
 {
     public static ImmutableSortedDictionary<string, T> ByName<T>()

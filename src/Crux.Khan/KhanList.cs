@@ -35,6 +35,9 @@ public sealed record KhanList(IReadOnlyList<Service> Services, IReadOnlyList<Kha
         ListChecker.Check(services, names, tokens);
         return tokens.Errors.Count > 0
             ? new([], [.. tokens.Errors.OrderBy(error => error.Line).ThenBy(error => error.Column)])
-            : new([.. services.Select(it => it.Service).OrderBy(service => service.Name, StringComparer.Ordinal)], []) { Sets = names.Lines };
+            : new([.. services.Select(it => it.Service).OrderBy(service => service.Name, StringComparer.Ordinal)], [])
+            {
+                Sets = names.Lines,
+            };
     }
 }

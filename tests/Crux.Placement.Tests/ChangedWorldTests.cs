@@ -11,7 +11,8 @@ public sealed class ChangedWorldTests
 
     private SimulatedFlock _flock = new(3);
 
-    private IEnumerable<string> OutOfPlace => _flock.State.Instances.Where(it => it.OutOfPlace.Length > 0).Select(it => $"{it.Node}: {it.OutOfPlace}");
+    private IEnumerable<string> OutOfPlace =>
+        _flock.State.Instances.Where(it => it.OutOfPlace.Length > 0).Select(it => $"{it.Node}: {it.OutOfPlace}");
 
     [Fact]
     public void A_lost_node_that_shrinks_a_percentage_stops_no_instance_with_a_volume()

@@ -62,7 +62,8 @@ public sealed class HoldTests
     {
         Cut(3, 4);
         _flock.Run(30);
-        Assert.Equal((HoldCause.ManyMissing, 4), (_flock.State.Hold.Cause, _flock.Preview(new() { Release = true }).Services.Single().Totals["start"]));
+        Assert.Equal((HoldCause.ManyMissing, 4),
+            (_flock.State.Hold.Cause, _flock.Preview(new() { Release = true }).Services.Single().Totals["start"]));
 
         if (releases)
             _flock.ReleaseHold();

@@ -152,7 +152,8 @@ public sealed class HordeTests : IDisposable
             Assert.Empty(Judge(Body("a", "run web1 {\n cpu 1\n memory 8MiB\n port http\n}")));
         }
 
-        List<(string, bool)> Judge(ListBody body) => [.. _flock.Preview(new() { List = body }).Admission.Violations.Select(it => (it.Rule, it.Denied))];
+        List<(string, bool)> Judge(ListBody body) =>
+            [.. _flock.Preview(new() { List = body }).Admission.Violations.Select(it => (it.Rule, it.Denied))];
     }
 
     [Fact]

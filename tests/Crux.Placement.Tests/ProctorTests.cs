@@ -35,7 +35,8 @@ public sealed class ProctorTests
     {
         var flock = Started(3, Web);
         flock.Write(IntentKeys.Lists + "shop", null);
-        flock.Invariant = () => Assert.Equal(flock.Running("web1").Count, StateView.Of(flock.Proctor.Snapshot, new StateRequest { List = "shop" }).Instances.Count);
+        flock.Invariant = () => Assert.Equal(
+            flock.Running("web1").Count, StateView.Of(flock.Proctor.Snapshot, new StateRequest { List = "shop" }).Instances.Count);
         flock.Run(5);
         Assert.Empty(flock.Running("web1"));
     }

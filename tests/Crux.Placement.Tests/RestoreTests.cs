@@ -74,7 +74,8 @@ public sealed class RestoreTests
         _flock.Run(60);
         _flock.ReplaceProctor();
         _flock.Run(60);
-        Assert.Equal((HoldCause.NewStore, 2, "stop gate1, stop web1, stop web1"), (_flock.State.Hold.Cause, _flock.Serving("web1"), Release));
+        Assert.Equal(
+            (HoldCause.NewStore, 2, "stop gate1, stop web1, stop web1"), (_flock.State.Hold.Cause, _flock.Serving("web1"), Release));
 
         _flock.ReleaseHold();
         _flock.Run(5);

@@ -37,20 +37,23 @@ public sealed class ServiceTableTests
         Assert.Equal(whole.List.Services.Select(Describe), split.Services.Select(Describe));
         Assert.All(split.Services, service => Assert.Null(SimulatedFlock.Signatures.CheckService(service)));
 
-        static string Describe(ListedService service) => $"{service.Digest} {string.Join('|', service.Lines)} {service.Statement.Sets().Count()}";
+        static string Describe(ListedService service) =>
+            $"{service.Digest} {string.Join('|', service.Lines)} {service.Statement.Sets().Count()}";
     }
 
     // A stored table is verified against these bytes for ever.
     [Fact]
     public void The_bytes_that_a_services_signature_covers_are_fixed()
     {
-        var (whole, table) = Sign(new(SimulatedFlock.Body("let a = all\nlet b = all\nrun web1 on b { file \"f\" from \"t\" }")) { Templates = { ["t"] = "x" } });
+        var (whole, table) = Sign(
+            new(SimulatedFlock.Body("let a = all\nlet b = all\nrun web1 on b { file \"f\" from \"t\" }")) { Templates = { ["t"] = "x" } });
         var body = ServiceTables.Split(whole, table, earlier: null)!.Services[0].Sources.List!.Signed!.Body;
 
         var source = "let b = all\nrun web1 on b { file \"f\" from \"t\" }"u8.ToArray();
         var artifact = Body.Artifacts[0].ToByteArray();
         Assert.Equal(
-            [8, 1, 18, 4, .. "shop"u8, 26, (byte)source.Length, .. source, 34, (byte)artifact.Length, .. artifact, 42, 6, 10, 1, .. "t"u8, 18, 1, .. "x"u8],
+            [8, 1, 18, 4, .. "shop"u8, 26, (byte)source.Length, .. source, 34,
+                (byte)artifact.Length, .. artifact, 42, 6, 10, 1, .. "t"u8, 18, 1, .. "x"u8],
             body.ToArray());
     }
 
@@ -64,7 +67,8 @@ public sealed class ServiceTableTests
         {
             var bytes = table.ToByteArray();
             bytes[random.Next(bytes.Length)] ^= (byte)random.Next(1, 256);
-            var intent = new IntentSnapshot().After(new(1, [new(IntentKeys.Lists + "shop", whole.Bytes), new(IntentKeys.Tables + "shop", bytes)]));
+            var intent = new IntentSnapshot()
+                .After(new(1, [new(IntentKeys.Lists + "shop", whole.Bytes), new(IntentKeys.Tables + "shop", bytes)]));
 
             var accepted = intent.Services.Where(service => SimulatedFlock.Signatures.CheckService(service) is null);
             Assert.All(accepted, service => Assert.Contains(service.Sources.List!.List.Body, written.Append(Body)));
@@ -102,8 +106,16 @@ public sealed class ServiceTableTests
         flock.Run(2);
         flock.Apply("run web1 x2");
         flock.RunUntil("done");
-        var named = namesWholeList ? flock.Proctor.Intent.Lists["shop"].Document : flock.Proctor.Catalog.Services["web1"].Listed.Sources.List;
-        var update = new UpdateBody { Version = 1, List = named!.Hash, Artifact = ListFormat.ArtifactOf(SimulatedFlock.Build(2)), Newest = "web1_2" };
+        var named = namesWholeList
+            ? flock.Proctor.Intent.Lists["shop"].Document
+            : flock.Proctor.Catalog.Services["web1"].Listed.Sources.List;
+        var update = new UpdateBody
+        {
+            Version = 1,
+            List = named!.Hash,
+            Artifact = ListFormat.ArtifactOf(SimulatedFlock.Build(2)),
+            Newest = "web1_2",
+        };
         flock.Write(IntentKeys.Updates + "web1", SimulatedFlock.Sign(ListFormat.UpdateKind, update, key: null));
         flock.RunUntil("done");
         Assert.Equal("22", flock.Versions);
@@ -119,8 +131,10 @@ public sealed class ServiceTableTests
         var (stream, random) = (new SimulatedStream(), new Random(1));
         for (var round = 0; round < 20; round++)
         {
-            var values = Enumerable.Range(0, round == 7 ? 200 : random.Next(2)).ToDictionary(index => $"s{index}/key", _ => new string('a', 60_000));
-            var assignments = Enumerable.Range(0, 30).Where(_ => random.Next(2) == 0).Select(serial => new Assignment { Serial = (ulong)serial });
+            var values = Enumerable.Range(0, round == 7 ? 200 : random.Next(2))
+                .ToDictionary(index => $"s{index}/key", _ => new string('a', 60_000));
+            var assignments = Enumerable.Range(0, 30).Where(_ => random.Next(2) == 0)
+                .Select(serial => new Assignment { Serial = (ulong)serial });
             var share = new Share { Generation = (ulong)round, Assignments = { assignments }, Duties = new() { EnvoyValues = { values } } };
 
             stream.Carry(share, Assignments.Level);

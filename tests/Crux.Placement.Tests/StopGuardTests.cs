@@ -22,7 +22,8 @@ public sealed class StopGuardTests
     [InlineData("on all", "on nodes(nap2)", 4, "No list runs 'nap2'. Did you mean 'nap1'?")]
     [InlineData("x100%", "x100% where label(arh)", 4, "(where label(arh))")]
     [InlineData("x4", "x(size(label(arh)))", 4, "the count is 0")]
-    public void A_rule_that_leaves_instances_no_node_is_refused_with_its_cause_and_needs_the_flag(string before, string after, int stops, string cause)
+    public void A_rule_that_leaves_instances_no_node_is_refused_with_its_cause_and_needs_the_flag(
+        string before, string after, int stops, string cause)
     {
         Apply(before);
         var pids = _flock.Pids("nap1");
@@ -110,12 +111,14 @@ public sealed class StopGuardTests
     [Fact]
     public void A_change_of_a_nodes_attributes_names_what_has_no_other_node_and_what_it_interrupts()
     {
-        _flock.Apply($"run nap1 on label(arch) {Block}\nrun web1 x4 where label(arch)\nrun ledger1 where label(arch) {{\nexec \"/l\"\nexclusive\n}}");
+        _flock.Apply(
+            $"run nap1 on label(arch) {Block}\nrun web1 x4 where label(arch)\nrun ledger1 where label(arch) {{\nexec \"/l\"\nexclusive\n}}");
         _flock.Run(10);
 
         var node = _flock.Running("ledger1").Single().Node;
         var reply = _flock.Check(new StopQuery { NodeId = ByteString.CopyFrom(node.Id.ToArray()), UnsetAttributes = { "arch" } });
-        Assert.Equal(("nap1", node.Name, "ledger1"), (reply.Stops.Single().Service, reply.Stops[0].Instances.Single().Node, reply.Moves.Single().Service));
+        Assert.Equal(("nap1", node.Name, "ledger1"),
+            (reply.Stops.Single().Service, reply.Stops[0].Instances.Single().Node, reply.Moves.Single().Service));
     }
 
     [Fact]

@@ -48,7 +48,8 @@ public sealed class WorkTests
     [Fact]
     public void A_flock_at_rest_plans_and_sends_nothing()
     {
-        var flock = Started(3, ListOf(10, count: 2) + "\nrun big1 { exec \"/big\"\nmemory 8GiB }\nrun big2 { exec \"/big\"\nmemory 8GiB }", settles: false);
+        const string Unplaced = "\nrun big1 { exec \"/big\"\nmemory 8GiB }\nrun big2 { exec \"/big\"\nmemory 8GiB }";
+        var flock = Started(3, ListOf(10, count: 2) + Unplaced, settles: false);
         var before = (flock.Proctor.Work, flock.SentBytes, flock.Store.Revision);
         flock.Run(600);
 
@@ -107,7 +108,8 @@ public sealed class WorkTests
     }
 
     private static string ListOf(int services, int count, Func<int, int>? versionOf = null) => string.Join(
-        '\n', Enumerable.Range(0, services).Select(index => $"run s{index} x{count} {{ exec \"/v{versionOf?.Invoke(index) ?? 0}\" \"{Padding}\" }}"));
+        '\n', Enumerable.Range(0, services)
+            .Select(index => $"run s{index} x{count} {{ exec \"/v{versionOf?.Invoke(index) ?? 0}\" \"{Padding}\" }}"));
 
     private static List<int> Pids(SimulatedFlock flock) => [.. flock.Nodes.SelectMany(node => node.Running).Select(status => status.Pid)];
 

@@ -13,14 +13,18 @@ public sealed class BackupContents(Backup backup)
     /// <summary>The full names of its services and jobs.</summary>
     public IEnumerable<string> Services => _intent.Services.Select(service => service.Name);
 
-    /// <summary>Its <c>once</c> jobs that had not succeeded when it was taken.</summary>
+    /// <summary>Its <c>once</c> jobs that had neither succeeded nor failed when it was taken.</summary>
     public IEnumerable<string> UnfinishedJobs => _intent.Services
-        .Where(service => service is { IsJob: true, Statement.Schedule: null } && _intent.Jobs.GetValueOrDefault(service.Name)?.Succeeded != true)
+        .Where(service => service is { IsJob: true, Statement.Schedule: null })
+        .Where(job => _intent.Jobs.GetValueOrDefault(job.Name) is not ({ Succeeded: true } or { Runs: [{ Failure.Length: > 0 }, ..] }))
         .Select(service => service.Name);
 
     /// <summary>The instance that a service would run, such as <c>web1_3</c>; null if the backup does not say.</summary>
-    public string? InstanceOf(string service) =>
-        _intent.Rollouts.GetValueOrDefault(service)?.Record is { } record ? record.IsBackwards ? record.Current.From : record.Current.To : null;
+    public string? InstanceOf(string service) => _intent.Rollouts.GetValueOrDefault(service)?.Record switch
+    {
+        null => null,
+        var record => record.IsBackwards ? record.Current.From : record.Current.To,
+    };
 
     /// <summary>Adds the record that keeps proctor from acting on a restored store until an operator releases it.</summary>
     public static void AddHold(Backup backup, long nowUnixMs)

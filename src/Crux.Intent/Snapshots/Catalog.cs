@@ -17,7 +17,8 @@ internal sealed record Catalog
         Intent = intent;
         Signatures = signatures.With(intent.Hordes);
         var resolver = new VersionResolver(intent, Signatures);
-        Services = Maps.ByName<ServiceVersions>().AddRange(intent.Services.Select(it => KeyValuePair.Create(it.Name, resolver.VersionsOf(it))));
+        Services = Maps.ByName<ServiceVersions>()
+            .AddRange(intent.Services.Select(it => KeyValuePair.Create(it.Name, resolver.VersionsOf(it))));
         _hasRepeatedNames = intent.Lists.Values.Sum(list => list.Services.Count) > Services.Count;
     }
 
@@ -45,7 +46,8 @@ internal sealed record Catalog
 
         var names = new SortedSet<string>(batch.Writes.SelectMany(write => ServicesOf(write.Key)), StringComparer.Ordinal);
         var listed = new Dictionary<string, ListedService?>();
-        var lists = batch.Writes.Select(write => IntentKeys.Split(write.Key)).Where(key => key.Folder is IntentKeys.Lists or IntentKeys.Tables);
+        var lists = batch.Writes.Select(write => IntentKeys.Split(write.Key))
+            .Where(key => key.Folder is IntentKeys.Lists or IntentKeys.Tables);
         foreach (var list in lists.Select(key => key.Name).Distinct())
         {
             if (!TryCompare(Intent.Lists.GetValueOrDefault(list), intent.Lists.GetValueOrDefault(list), listed))
@@ -78,8 +80,8 @@ internal sealed record Catalog
         (IntentKeys.Restarts or IntentKeys.Updates or IntentKeys.Rollouts or IntentKeys.Jobs or IntentKeys.JobRequests, var name) => [name],
         (IntentKeys.Envoys or IntentKeys.Forced or ManifestKeys.Current, var name) => [name],
         (IntentKeys.Volumes, var name) => VolumeId.TryParse(name, out var id) ? [id.Service] : [],
-        // The first part names a horde or the flock's own group.
-        _ when key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal) && key[IntentKeys.Muster.Length..].Split('/') is [var horde, var api, _] =>
+        // The horde may be the flock's own group.
+        _ when key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal) && key.Split('/') is [_, _, var horde, var api, _] =>
             [api, HordeNames.Qualify(horde, api)],
         _ => [],
     };

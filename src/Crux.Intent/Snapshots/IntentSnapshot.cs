@@ -50,7 +50,8 @@ internal sealed record IntentSnapshot
     public ImmutableSortedDictionary<string, VolumeBinding> Volumes { get; init; } = Maps.ByName<VolumeBinding>();
 
     /// <summary>The ids of <see cref="Volumes"/> by service.</summary>
-    public ImmutableSortedDictionary<string, ImmutableSortedSet<string>> VolumeIds { get; init; } = Maps.ByName<ImmutableSortedSet<string>>();
+    public ImmutableSortedDictionary<string, ImmutableSortedSet<string>> VolumeIds { get; init; } =
+        Maps.ByName<ImmutableSortedSet<string>>();
 
     /// <summary>By application.</summary>
     public ImmutableSortedDictionary<string, EnvoyRecord> Envoys { get; init; } = Maps.ByName<EnvoyRecord>();

@@ -73,7 +73,8 @@ internal sealed class ListChange
             writes.Add(new(OrderKey, null));
 
         var marks = _before.Restarts.Keys.Except(After.Services.Select(service => service.Name));
-        var cleanups = (_old?.ReleaseImages(After.Services, now) ?? []).Concat(marks.Select(it => new InfoWrite(IntentKeys.Restarts + it, null)));
+        var cleanups = (_old?.ReleaseImages(After.Services, now) ?? [])
+            .Concat(marks.Select(it => new InfoWrite(IntentKeys.Restarts + it, null)));
         return new([new(IntentKeys.ListsLock, _before.ListsLock)], [.. writes, .. cleanups.Take(MaxCleanups)]);
     }
 

@@ -38,7 +38,8 @@ internal static class ListChecks
     /// <summary>One warning for each port of <c>uses</c> that another service has as a fixed port.</summary>
     public static IEnumerable<string> FindPortClashes(this IntentSnapshot intent, string horde = "")
     {
-        var owners = intent.Services.SelectMany(service => service.Statement.Program.FixedPorts.Select(port => (port, service.Name))).ToLookup(it => it.port, it => it.Name);
+        var owners = intent.Services.SelectMany(service => service.Statement.Program.FixedPorts.Select(port => (port, service.Name)))
+            .ToLookup(it => it.port, it => it.Name);
         return
             from service in intent.Services
             where service.Horde == horde

@@ -70,7 +70,11 @@ internal sealed class VersionResolver(IntentSnapshot intent, Signatures signatur
         return isNewest ? followed : newer ?? update;
     }
 
-    private bool IsAdmitted(ListedService listed, Document record) =>
-        signatures.CheckArtifact(record) is null
-        && (listed.Horde.Length == 0 || !AdmissionChecks.Check(listed.With(record, manifest: null), intent, signatures).Any(it => it.Denied));
+    private bool IsAdmitted(ListedService listed, Document record)
+    {
+        if (signatures.CheckArtifact(record) is not null)
+            return false;
+        var followed = listed.With(record, manifest: null);
+        return !AdmissionChecks.Check(followed, intent, signatures).Any(violation => violation.Denied);
+    }
 }

@@ -52,7 +52,9 @@ public sealed class PlanningTable
         _reserved = known.Count == 0 ? _reserved.Remove(service) : _reserved.SetItem(service, known);
     }
 
-    /// <summary>Plans a service, and reserves the result in place of what the service held. Misplaced instances keep what they hold.</summary>
+    /// <summary>
+    /// Plans a service, and reserves the result in place of what the service held. Misplaced instances keep what they hold.
+    /// </summary>
     public ServicePlan Plan(ServiceInput input)
     {
         var service = input.Service;

@@ -21,10 +21,12 @@ internal sealed class ChangeTrial(Situation situation, PlanningTable table)
     public List<ChangeVerdict> Judge(IReadOnlyList<ListedService> changed, IEnumerable<string> pending)
     {
         // Both plans see the same nodes, so they differ only by what the operator has changed.
-        var present = changed.Select(service => situation.Catalog.Services.GetValueOrDefault(service.Name)?.Effective).OfType<ListedService>();
+        var present = changed.Select(service => situation.Catalog.Services.GetValueOrDefault(service.Name)?.Effective)
+            .OfType<ListedService>();
         var before = situation.PlanAll(table, present);
         // An instance that the nodes have put out of place is not interrupted for a change that leaves its rules alone.
-        var ruled = changed.Where(it => before.GetValueOrDefault(it.Name) is not { Misplaced.Count: > 0 } plan || plan.Service.Lines[0] != it.Statement.Lines[0]);
+        var ruled = changed.Where(it => before.GetValueOrDefault(it.Name) is not { Misplaced.Count: > 0 } plan
+            || plan.Service.Lines[0] != it.Statement.Lines[0]);
         var requested = situation with { Movable = ruled.Select(service => service.Name).ToHashSet() };
         var after = requested.PlanAll(table, changed);
 

@@ -21,7 +21,8 @@ internal static class Fit
 
     /// <summary>The same for a lack of room.</summary>
     /// <param name="present">The service's instances. A shortage that exists already is no reason.</param>
-    public static string? FindShortage(ListedService service, ServicePlan plan, IReadOnlyList<PlanNode> nodes, IEnumerable<PlacedInstance> present)
+    public static string? FindShortage(
+        ListedService service, ServicePlan plan, IReadOnlyList<PlanNode> nodes, IEnumerable<PlacedInstance> present)
     {
         if (plan.Slots.Count >= Math.Min(plan.Wanted, present.Where(it => it.IsServing).DistinctBy(it => it.Assignment.Index).Count()))
             return null;

@@ -50,18 +50,21 @@ internal sealed class PlanPreview
 
         var table = _situation.NewTable([.. isLost[false]]);
         var trial = new ChangeTrial(_situation, table);
-        var unlisted = _request.Release ? _situation.Book.Services.Where(name => !_situation.Catalog.Services.ContainsKey(name)).ToList() : [];
+        var unlisted = _request.Release
+            ? _situation.Book.Services.Where(name => !_situation.Catalog.Services.ContainsKey(name)).ToList()
+            : [];
         trial.Drop(_before.Keys.Except(_after.Keys).Concat(unlisted));
         var verdicts = trial.Judge([.. _after.Values.Where(service => service.List == _list?.Name)], pending: []);
         var plans = _situation.PlanAll(table, _after.Values.Where(service => service.List != _list?.Name));
         foreach (var verdict in verdicts)
             plans[verdict.Service.Name] = verdict.Plan;
 
+        var misfits = verdicts.SelectMany(verdict => WarningsOf(verdict, table));
         var reply = new PreviewReply
         {
             Nodes = (uint)table.Nodes.Count,
             LostNodes = { isLost[true].Select(node => node.Name).Order(StringComparer.Ordinal) },
-            Warnings = { _intent.FindDanglingNames(Horde), _intent.FindPortClashes(Horde), verdicts.SelectMany(it => WarningsOf(it, table)) },
+            Warnings = { _intent.FindDanglingNames(Horde), _intent.FindPortClashes(Horde), misfits },
             Admission = AdmissionPreview.Judge(_situation, Horde, _list, _request.Revert, nodes),
             ListsRevision = _intent.ListsLock,
             Stops = { verdicts.Select(verdict => verdict.Stop).OfType<UnreplacedStop>() },
@@ -123,7 +126,13 @@ internal sealed class PlanPreview
                 continue;
             var old = isJob ? null : there.FirstOrDefault() ?? byIndex[slot.Index].FirstOrDefault();
             var action = isJob && _request.Release ? "run" : old is null ? "start" : there.Count > 0 ? "replace" : "move";
-            yield return new PlanStep { Action = action, Index = slot.Index, From = old is null ? "" : NameOf(old.Node), To = NameOf(slot.Node) };
+            yield return new PlanStep
+            {
+                Action = action,
+                Index = slot.Index,
+                From = old is null ? "" : NameOf(old.Node),
+                To = NameOf(slot.Node),
+            };
         }
 
         // What only the nodes have put out of place stays, unless its own node is lost.

@@ -69,7 +69,8 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
         var orders = Intent.StopOrders.Values.Where(order => order.Covers(service)).ToList();
         var isOrdered = instances.ToLookup(instance => orders.Exists(order => order.Covers(instance.Node)));
         var pinned = preferred.Take(1).Except(isOrdered[true]).Where(instance => IsPinned(instance, service)).ToList();
-        return new ServiceInput(Confine(StatementOf(service)), [.. (pinned.Count > 0 ? pinned : preferred).Select(instance => instance.Slot)])
+        var candidates = pinned.Count > 0 ? pinned : preferred;
+        return new ServiceInput(Confine(StatementOf(service)), [.. candidates.Select(instance => instance.Slot)])
         {
             Outdated = outdated.ToDictionary(instance => instance.Slot, instance => instance.Reserved),
             Refusals = Refusals.Active(service.Name, Now),
@@ -83,8 +84,13 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
     public Service Confine(Service statement) => Hordes.Confine(statement);
 
     /// <summary>Whether it is a job between two runs, which reserves nothing.</summary>
-    public bool IsIdle(ListedService service) =>
-        service.IsJob && JobCalendar.CurrentOf(JobCalendar.Advance(service, Intent, NowUnixMs, JobCalendar.MayBegin(service, Restraint)).Record) is null;
+    public bool IsIdle(ListedService service)
+    {
+        if (!service.IsJob)
+            return false;
+        var state = JobCalendar.Advance(service, Intent, NowUnixMs, JobCalendar.MayBegin(service, Restraint));
+        return JobCalendar.CurrentOf(state.Record) is null;
+    }
 
     // Of two instances of one index the newer stays, with two exceptions.
     // To replace an exclusive instance interrupts its service, so the one that has the lease stays. And a stand-in makes room again.

@@ -27,13 +27,15 @@ internal static class StopCheck
         var changed = listed.Concat(WithManifest(Document.Of(query.Manifest), situation.Catalog)).Where(service => service.Problem is null);
         var trial = new ChangeTrial(situation, table.Copy());
         trial.Drop(query.DroppedServices);
-        return trial.Judge([.. changed.DistinctBy(service => service.Name)], pending: []).Select(verdict => verdict.Stop).OfType<UnreplacedStop>();
+        return trial.Judge([.. changed.DistinctBy(service => service.Name)], pending: [])
+            .Select(verdict => verdict.Stop).OfType<UnreplacedStop>();
     }
 
     // After a revert or a refusal, a manifest applies to the version that stayed.
     private static IEnumerable<ListedService> WithManifest(Document? manifest, Catalog catalog)
     {
-        if (manifest?.Manifest is not { } read || catalog.Services.GetValueOrDefault(read.App)?.Effective is not { ReadsManifest: true } present)
+        if (manifest?.Manifest is not { } read
+            || catalog.Services.GetValueOrDefault(read.App)?.Effective is not { ReadsManifest: true } present)
             return [];
         var listed = present.Sources.List!.List.Services.First(service => service.Name == present.Name);
         return [listed.With(present.Sources.Artifact, manifest)];
@@ -42,7 +44,8 @@ internal static class StopCheck
     private static StopReply OfNodes(StopQuery query, Situation situation)
     {
         var hordes = query.HordeRecords.Aggregate(
-            situation.Intent.Hordes, (book, record) => book.With(HordeKeys.Of(record), record.Delete ? null : SignedBodies.Unsigned(record), 0));
+            situation.Intent.Hordes,
+            (book, record) => book.With(HordeKeys.Of(record), record.Delete ? null : SignedBodies.Unsigned(record), 0));
         var changed = situation with { TriedHordes = hordes, Book = WithAttributes(query, situation.Book) };
         var services = situation.Catalog.Effective.Where(service => !service.IsJob).ToList();
         var table = changed.NewTable(changed.PlanNodes());

@@ -22,7 +22,8 @@ public static class StopText
         var services = stops.Take(MaxServices).Select(stop => $"{Instances(stop)} ({string.Join("; ", stop.Rules)})");
         var more = stops.Count > MaxServices ? $"; and those of {stops.Count - MaxServices} more services" : "";
         var advice = stops.SelectMany(stop => stop.Advice).Distinct().Take(MaxServices).Select(text => $" {text}");
-        return $"{count} running instance{(count == 1 ? "" : "s")} without a replacement: {string.Join("; ", services)}{more}.{string.Concat(advice)}";
+        var instances = count == 1 ? "1 running instance" : $"{count} running instances";
+        return $"{instances} without a replacement: {string.Join("; ", services)}{more}.{string.Concat(advice)}";
     }
 
     private static string Instances(UnreplacedStop stop)

@@ -24,7 +24,14 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
         signatures = signatures.With(HordeBook.Of(offer.Hordes));
         var known = Stored.Assignments.ToDictionary(it => it.Spec.Id);
         var offered = offer.Lists.Select(raw => new Document(raw.Memory).List).Select(list => (List: list, Problem: signatures.CheckList(list))).ToList();
-        var stored = new StoredShare { Version = Version, Epoch = offer.Epoch, Generation = offer.Generation, Duties = offer.Duties, StoreId = offer.StoreId };
+        var stored = new StoredShare
+        {
+            Version = Version,
+            Epoch = offer.Epoch,
+            Generation = offer.Generation,
+            Duties = offer.Duties,
+            StoreId = offer.StoreId,
+        };
         var refused = new List<(Assignment, string)>();
         var assignments = offer.Assignments.DistinctBy(assignment => assignment.Id).ToList();
         stored.Assignments.AddRange(assignments.Select(assignment => known.GetValueOrDefault(assignment.Id)).OfType<StoredAssignment>());

@@ -6,12 +6,16 @@ using Google.Protobuf;
 
 namespace Crux.Scheduling.Holds;
 
-/// <summary>Which nodes proctor expects, and which of them are absent. A node is expected from its first report until it is forgotten.</summary>
+/// <summary>
+/// Which nodes proctor expects, and which of them are absent. A node is expected from its first report until it is forgotten.
+/// </summary>
 internal sealed class ExpectedNodes
 {
     public const uint Version = 1;
 
-    /// <summary>Outside a hold, a lost node counts as missing for this long. Failures that lie further apart never add up to a hold.</summary>
+    /// <summary>
+    /// Outside a hold, a lost node counts as missing for this long. Failures that lie further apart never add up to a hold.
+    /// </summary>
     private static readonly TimeSpan MissingFor = TimeSpan.FromMinutes(1);
 
     private readonly SortedDictionary<NodeId, Absence> _absent = [];
@@ -82,7 +86,8 @@ internal sealed class ExpectedNodes
         bool IsDrained(Absence absence) => intent.Drains.ContainsKey(absence.Node);
     }
 
-    private static ExpectedNode RecordOf(NodeRecord node) => new() { Version = Version, Name = node.Inventory.Name, Level = node.Report.Level };
+    private static ExpectedNode RecordOf(NodeRecord node) =>
+        new() { Version = Version, Name = node.Inventory.Name, Level = node.Report.Level };
 
     private IEnumerable<InfoWrite> FindWrites(NodeBook book)
     {

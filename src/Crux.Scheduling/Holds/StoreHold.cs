@@ -41,7 +41,8 @@ internal sealed class StoreHold
     /// <summary>They must be stored together: once a store is known, only the stored hold keeps proctor back.</summary>
     public List<InfoWrite> FindWrites(IntentSnapshot intent)
     {
-        if (intent.Proctor is not { Version: EpochRules.RecordVersion } stored || (_foreign.Count == 0 && (stored.TablesAllowed || !AllowsTables)))
+        if (intent.Proctor is not { Version: EpochRules.RecordVersion } stored
+            || (_foreign.Count == 0 && (stored.TablesAllowed || !AllowsTables)))
             return [];
         var record = new ProctorRecord(stored) { TablesAllowed = stored.TablesAllowed || AllowsTables };
         record.FormerStoreIds.Clear();

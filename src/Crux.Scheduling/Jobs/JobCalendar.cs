@@ -67,7 +67,9 @@ internal static class JobCalendar
     /// <summary>The record of a <c>once</c> job that an operator says has succeeded, although group info does not know of it.</summary>
     public static JobRecord AsSucceeded(string job, IntentSnapshot intent, long nowUnixMs)
     {
-        var record = intent.Jobs.GetValueOrDefault(job) is { Version: Version } stored ? stored.Clone() : new JobRecord { Version = Version };
+        var record = intent.Jobs.GetValueOrDefault(job) is { Version: Version } stored
+            ? stored.Clone()
+            : new JobRecord { Version = Version };
         var last = record.Runs.FirstOrDefault() ?? new();
         // A finished run that has taken the last request, so that neither it nor a run under way goes on.
         var run = new JobRun { Number = last.Number + 1, Cause = "operator", StartedUnixMs = nowUnixMs, EndedUnixMs = nowUnixMs };

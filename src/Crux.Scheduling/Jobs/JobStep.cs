@@ -78,7 +78,8 @@ internal sealed class JobStep : ServiceStep
             next.Succeeded |= failure.Length == 0;
             return;
         }
-        if (done.Count + kept.Count(it => !HasEnded(it)) + missing.Count < Needed && _absent.FirstOrDefault(it => it.MayRun(Service.List)) is { } lost)
+        if (done.Count + kept.Count(it => !HasEnded(it)) + missing.Count < Needed
+            && _absent.FirstOrDefault(it => it.MayRun(Service.List)) is { } lost)
             WaitsFor = $"{lost.Record.Name}, which is away. If it is gone for good, run 'crux node forget {lost.Record.Name}'";
         // A missing node may be running an index of a run that is older than the hold.
         if (missing.Count > 0 && run.StartedUnixMs < _heldSinceUnixMs)

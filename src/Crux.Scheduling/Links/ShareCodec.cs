@@ -49,7 +49,8 @@ internal sealed class ShareCodec
         var known = last.Assignments.Select(assignment => assignment.Id).ToHashSet();
         var added = share.Assignments.Where(assignment => !known.Remove(assignment.Id)).ToList();
         var (duties, before) = (share.Duties, last.Duties);
-        var isSame = duties.Keep.Equals(before.Keep) && duties.FilesDigests.Equals(before.FilesDigests) && duties.EnvoyValues.Equals(before.EnvoyValues);
+        var isSame = duties.Keep.Equals(before.Keep) && duties.FilesDigests.Equals(before.FilesDigests)
+            && duties.EnvoyValues.Equals(before.EnvoyValues);
         var message = Assemble(share, added, isSame ? Combine(duties, new Duties()) : duties);
         message.Delta = new ShareDelta { RemovedIds = { known.Order(StringComparer.Ordinal) }, SameVersions = isSame };
         return message;

@@ -31,6 +31,7 @@ internal static class Garbage
         var now = DateTimeOffset.FromUnixTimeMilliseconds(nowUnixMs);
         // A list that was the way back kept its images until now.
         return intent.Documents.Keys.Except(intent.Rollouts.Values.SelectMany(rollout => rollout.Record!.Documents)).Select(hash =>
-            new InfoTransaction([], [new(IntentKeys.Documents + hash, null), .. intent.Documents[hash].List.ReleaseImages(intent.Services, now)]));
+            new InfoTransaction(
+                [], [new(IntentKeys.Documents + hash, null), .. intent.Documents[hash].List.ReleaseImages(intent.Services, now)]));
     }
 }

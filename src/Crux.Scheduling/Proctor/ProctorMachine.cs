@@ -52,7 +52,9 @@ internal sealed class ProctorMachine
     /// <summary>The state after the last step.</summary>
     public ProctorSnapshot Snapshot { get; private set; }
 
-    /// <summary>Set once another proctor is known to have followed or preceded this one under its epoch. Then it decides nothing more.</summary>
+    /// <summary>
+    /// Set once another proctor is known to have followed or preceded this one under its epoch. Then it decides nothing more.
+    /// </summary>
     public TermEnd? End { get; private set; }
 
     /// <summary>How many times a service has been planned, and how many checks of fit there have been.</summary>
@@ -150,7 +152,8 @@ internal sealed class ProctorMachine
         return new ProctorStep(Snapshot, shares, transaction);
     }
 
-    private static Situation Frozen(Situation situation) => situation with { Book = situation.Book.Copy(), Refusals = situation.Refusals.Copy() };
+    private static Situation Frozen(Situation situation) =>
+        situation with { Book = situation.Book.Copy(), Refusals = situation.Refusals.Copy() };
 
     private void Touch(IEnumerable<string> services)
     {
@@ -224,10 +227,15 @@ internal sealed class ProctorMachine
     }
 
     // The most urgent first: a hold protects everything, and a result or a binding may have an instance waiting for it.
-    private IEnumerable<InfoTransaction> FindWrites(Situation situation, List<InfoWrite> ofEnvoys) => _holds.FindWrites(Intent)
-        .Concat(_services.Unstored.SelectMany(outcome => outcome.Writes).Concat(ofEnvoys).Select(write => new InfoTransaction([], [write])))
-        .Concat(_services.Unstored.Select(outcome => outcome.RolloutChange).Append(_services.Rebalancer.Completion).OfType<InfoTransaction>())
-        .Concat(StopOrderSweep.Find(situation, _services));
+    private IEnumerable<InfoTransaction> FindWrites(Situation situation, List<InfoWrite> ofEnvoys)
+    {
+        var records = _services.Unstored.SelectMany(outcome => outcome.Writes).Concat(ofEnvoys);
+        var rollouts = _services.Unstored.Select(outcome => outcome.RolloutChange).Append(_services.Rebalancer.Completion);
+        return _holds.FindWrites(Intent)
+            .Concat(records.Select(write => new InfoTransaction([], [write])))
+            .Concat(rollouts.OfType<InfoTransaction>())
+            .Concat(StopOrderSweep.Find(situation, _services));
+    }
 
     private ProctorSnapshot SnapshotOf(Situation situation, int members)
     {

@@ -24,7 +24,9 @@ internal sealed class Rebalancer(ServiceQueue queue)
     /// <summary>Ends the request, unless there is a newer one; null while instances are left to move.</summary>
     public InfoTransaction? Completion => _isDone ? new([new(IntentKeys.Rebalance, _revision)], [new(IntentKeys.Rebalance, null)]) : null;
 
-    /// <summary>How many instances the next service may move. A rollout keeps its old instances where they are, so a rebalance waits for it.</summary>
+    /// <summary>
+    /// How many instances the next service may move. A rollout keeps its old instances where they are, so a rebalance waits for it.
+    /// </summary>
     public int MovesIn(Situation situation) =>
         _revision == 0 || _isDone || _rolling > 0 || situation.Restraint != Restraint.None ? 0 : Math.Max(0, MaxMoves - _replacing);
 

@@ -10,7 +10,9 @@ using Google.Protobuf;
 
 namespace Crux.Scheduling.Proctor;
 
-/// <summary>Takes requests into the services' records. All requests that wait are judged in one trial, so one apply has one check of fit.</summary>
+/// <summary>
+/// Takes requests into the services' records. All requests that wait are judged in one trial, so one apply has one check of fit.
+/// </summary>
 internal sealed class RequestDesk(ServiceQueue queue, Dependents dependents)
 {
     private readonly SortedSet<string> _waiting = new(StringComparer.Ordinal);
@@ -35,7 +37,8 @@ internal sealed class RequestDesk(ServiceQueue queue, Dependents dependents)
         && (versions.HasRequest || (versions.Record is { Refusal.Length: > 0 } && intent.AllowsStop(versions.Requested)));
 
     /// <summary>The record with the request taken, and the order that lets proctor stop what it gives up.</summary>
-    public (RolloutRecord Record, InfoWrite? Order) Take(ServiceVersions versions, IReadOnlyList<PlacedInstance> instances, Situation situation, PlanningTable table)
+    public (RolloutRecord Record, InfoWrite? Order) Take(
+        ServiceVersions versions, IReadOnlyList<PlacedInstance> instances, Situation situation, PlanningTable table)
     {
         var verdict = default(ChangeVerdict);
         var record = new RequestIntake(situation.Catalog, FindRefusal, situation.NowUnixMs).Take(versions, instances);

@@ -24,8 +24,9 @@ internal static class ServiceDuties
         var ahead = facts.Versions.Record?.MovesCallers == true ? facts.Plan.Slots.Select(slot => slot.Node) : [];
         foreach (var node in service.Checksums.Any() ? ahead.Union(step.Prepares) : [])
             On(node).Fetch.AddRange(service.Checksums);
+        var program = service.Statement.Program.IsInstalled ? service.Statement.Program.Executable! : "";
         foreach (var node in step.Prepares)
-            On(node).Prepare[ServiceFacts.PrepareKeyOf(service)] = service.Statement.Program is { IsInstalled: true, Executable: { } path } ? path : "";
+            On(node).Prepare[ServiceFacts.PrepareKeyOf(service)] = program;
         return duties;
 
         Duties On(NodeId node) => duties.TryGetValue(node, out var known) ? known : duties[node] = new Duties();

@@ -1,6 +1,8 @@
 namespace Crux.Scheduling.Proctor;
 
-/// <summary>The services that an event has touched, in the order of the events, and those that wait for a time. Each is in it once.</summary>
+/// <summary>
+/// The services that an event has touched, in the order of the events, and those that wait for a time. Each is in it once.
+/// </summary>
 internal sealed class ServiceQueue
 {
     private readonly Queue<string> _order = new();

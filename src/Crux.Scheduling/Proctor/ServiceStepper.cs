@@ -75,7 +75,8 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
     {
         var digests = new HashSet<string>();
         var release = effective?.Sources.ToRelease();
-        foreach (var record in situation.Book.RecordsOf(name).Where(it => it is { Assignment: not null, Report.Refusal.Length: > 0 }).ToList())
+        var refused = situation.Book.RecordsOf(name).Where(record => record is { Assignment: not null, Report.Refusal.Length: > 0 });
+        foreach (var record in refused.ToList())
         {
             assigner.Stop(record.Node, record.Id);
             digests.Add(record.Assignment!.Digest);
@@ -103,10 +104,13 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
                 assigner.Stop(instance.Node, instance.Assignment.Id);
         }
         table.Reserve(outcome.Name, Situation.ReservedBy(situation.Book.InstancesOf(outcome.Name)));
-        if (outcome.Versions is not { } versions || situation.Restraint == Restraint.Starting || !RequestDesk.Waits(versions, situation.Intent))
+        if (outcome.Versions is not { } versions || situation.Restraint == Restraint.Starting
+            || !RequestDesk.Waits(versions, situation.Intent))
             return outcome;
         var (record, order) = requests.Take(versions, [], situation, table);
-        return record.Equals(versions.Record) ? outcome : outcome with { RolloutChange = RequestDesk.Store(record, order, versions, situation.Catalog) };
+        return record.Equals(versions.Record)
+            ? outcome
+            : outcome with { RolloutChange = RequestDesk.Store(record, order, versions, situation.Catalog) };
     }
 
     private ServiceOutcome StepPlanned(ServiceFacts facts, Situation situation, PlanningTable table)
@@ -151,7 +155,11 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
         var step = new Reconciler(facts, wave);
         step.Run();
         var next = tracker?.Conclude(facts, record!, wave, step, situation.Restraint != Restraint.None, situation.Now, situation.NowUnixMs);
-        var outcome = new ServiceOutcome(facts.Service.Name, facts.Versions) { Rollout = tracker?.State, Due = tracker?.Due ?? Instant.Never };
+        var outcome = new ServiceOutcome(facts.Service.Name, facts.Versions)
+        {
+            Rollout = tracker?.State,
+            Due = tracker?.Due ?? Instant.Never,
+        };
         if (situation.Restraint == Restraint.Starting)
             return (step, outcome);
 
@@ -159,7 +167,8 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
         if (next is null || RequestDesk.Waits(facts.Versions, situation.Intent))
             (next, order) = requests.Take(facts.Versions, facts.Instances, situation, table);
         RolloutHosts.Update(next, facts);
-        return (step, next.Equals(record) ? outcome : outcome with { RolloutChange = RequestDesk.Store(next, order, facts.Versions, situation.Catalog) });
+        var change = next.Equals(record) ? null : RequestDesk.Store(next, order, facts.Versions, situation.Catalog);
+        return (step, outcome with { RolloutChange = change });
     }
 
     private RolloutTracker Track(string name, RolloutSummary rollout, Instant now)

@@ -10,7 +10,9 @@ namespace Crux.Scheduling.Proctor;
 /// <summary>Makes a share for each node whose share may have changed.</summary>
 internal sealed class ShareComposer(ulong epoch)
 {
-    /// <summary>Signed documents in one share, well below a dean's limit for a message. Further assignments wait until it has accepted these.</summary>
+    /// <summary>
+    /// Signed documents in one share, well below a dean's limit for a message. Further assignments wait until it has accepted these.
+    /// </summary>
     private const int MaxDocumentBytes = 2 << 20;
 
     private readonly Dictionary<NodeId, SortedDictionary<string, Duties>> _duties = [];

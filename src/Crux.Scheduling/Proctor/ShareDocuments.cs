@@ -16,7 +16,8 @@ internal sealed class ShareDocuments(int maxBytes)
         if (_versions.Contains((service.Name, service.Digest)))
             return true;
         var list = service.Sources.List;
-        var bytes = service.Sources.All.Where(document => document != list || !_lists.Contains(list.Hash)).Sum(document => document.Raw.Length);
+        var bytes = service.Sources.All.Where(document => document != list || !_lists.Contains(list.Hash))
+            .Sum(document => document.Raw.Length);
         if (_bytes > 0 && _bytes + bytes > maxBytes)
             return false;
         _bytes += bytes;

@@ -15,6 +15,8 @@ internal static class StateView
     {
         var situation = snapshot.Situation;
         var outcomes = Candidates(snapshot, request).Where(outcome => Matches(outcome, request)).ToList();
+        var planned = outcomes.Where(outcome => outcome.Plan is not null);
+        var instances = RecordsFor(situation.Book, request).Select(record => Describe(record, snapshot));
         var awaited = snapshot.Awaited.Select(it => it.Node).ToHashSet();
         return new PlacementState
         {
@@ -28,8 +30,8 @@ internal static class StateView
             Volumes = { request.IncludeVolumes ? situation.Names.SelectMany(name => situation.VolumesOf(name).Describe()) : [] },
             Rebalancing = situation.Intent.Rebalance != 0,
             Drains = { situation.Intent.Drains.Select(it => DescribeDrain(it.Key, it.Value, situation.Book)) },
-            Services = { outcomes.Where(it => it.Plan is not null).Select(it => Describe(it, situation.Intent, request.Service.Length > 0)) },
-            Instances = { RecordsFor(situation.Book, request).Select(it => Describe(it, snapshot)).Where(it => InstanceStates.Matches(request, it)) },
+            Services = { planned.Select(outcome => Describe(outcome, situation.Intent, withHistory: request.Service.Length > 0)) },
+            Instances = { instances.Where(instance => InstanceStates.Matches(request, instance)) },
         };
     }
 
@@ -37,7 +39,9 @@ internal static class StateView
     {
         if (situation.Restraint == Restraint.Starting)
             return "Proctor has just started on a new leader, and waits a few seconds for the nodes to report what they run.";
-        return situation.Catalog.Signatures.Hordes.FindProblem(horde) is { } problem ? $"Nothing is started or moved, because {problem}." : "";
+        return situation.Catalog.Signatures.Hordes.FindProblem(horde) is { } problem
+            ? $"Nothing is started or moved, because {problem}."
+            : "";
     }
 
     private static IEnumerable<ServiceOutcome> Candidates(ProctorSnapshot snapshot, StateRequest request) => request switch
@@ -48,7 +52,8 @@ internal static class StateView
     };
 
     // The request may name an instance.
-    private static IEnumerable<string> NamesOf(StateRequest request) => new[] { request.Service, ServiceNames.ApiOf(request.Service) }.Distinct();
+    private static IEnumerable<string> NamesOf(StateRequest request) =>
+        new[] { request.Service, ServiceNames.ApiOf(request.Service) }.Distinct();
 
     private static bool Matches(ServiceOutcome outcome, StateRequest request) =>
         (outcome.Versions?.Effective ?? outcome.Versions?.Requested) is { } service
@@ -71,7 +76,13 @@ internal static class StateView
         new() { NodeId = BytesOf(node), Node = name, Connected = book.Nodes.GetValueOrDefault(node) is { AwaySince: null } };
 
     private static AbsentNode Describe(Absence absence, bool isAwaited, string list) =>
-        new() { NodeId = BytesOf(absence.Node), Node = absence.Record.Name, Awaited = isAwaited, MayRunList = list.Length > 0 && absence.MayRun(list) };
+        new()
+        {
+            NodeId = BytesOf(absence.Node),
+            Node = absence.Record.Name,
+            Awaited = isAwaited,
+            MayRunList = list.Length > 0 && absence.MayRun(list),
+        };
 
     private static ServiceState Describe(ServiceOutcome outcome, IntentSnapshot intent, bool withHistory)
     {

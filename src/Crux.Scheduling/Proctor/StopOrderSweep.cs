@@ -31,10 +31,12 @@ internal static class StopOrderSweep
             var lists = names.Select(name => situation.Catalog.Services.GetValueOrDefault(name)?.Listed.List).OfType<string>().ToHashSet();
             var rest = new StopOrder(order);
             rest.Nodes.Clear();
-            rest.Nodes.AddRange(situation.Absent.Where(it => order.Covers(it.Node) && lists.Any(it.MayRun)).Select(it => it.Node.ToString()));
+            rest.Nodes.AddRange(situation.Absent.Where(it => order.Covers(it.Node) && lists.Any(it.MayRun))
+                .Select(it => it.Node.ToString()));
             yield return new([new(key, situation.Intent.RevisionOf(key))], [new(key, rest.Nodes.Count == 0 ? null : rest.ToByteArray())]);
         }
     }
 
-    private static bool IsBusy(ServiceOutcome? outcome) => outcome is { HasRequest: true } or { IsStopping: true } or { RolloutChange: not null };
+    private static bool IsBusy(ServiceOutcome? outcome) =>
+        outcome is { HasRequest: true } or { IsStopping: true } or { RolloutChange: not null };
 }

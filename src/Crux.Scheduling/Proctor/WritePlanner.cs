@@ -104,6 +104,8 @@ internal sealed class WritePlanner
         var bytes = 0;
         foreach (var group in groups.TakeWhile(_ => writes.Count < maxWrites && bytes < MaxBytes))
         {
+            if (writes.Count > 0 && writes.Count + group.Writes.Count > MaxWrites)
+                break;
             conditions.AddRange(group.Conditions);
             bytes += group.Writes.Take(MaxWrites).Where(write => writes.TryAdd(write.Key, write)).Sum(write => write.Value?.Length ?? 0);
         }

@@ -123,7 +123,8 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         old.State is not (InstanceStates.Pending or InstanceStates.Failed or InstanceStates.Exited)
         && (_changesExclusive || Conflicts(old, replacement) || (wave is null && !IsWorthKeeping(old)));
 
-    private bool CanOverlap(PlacedInstance old, Slot replacement) => (wave is null ? IsWorthKeeping(old) : !IsSpare(old)) && !Conflicts(old, replacement);
+    private bool CanOverlap(PlacedInstance old, Slot replacement) =>
+        (wave is null ? IsWorthKeeping(old) : !IsSpare(old)) && !Conflicts(old, replacement);
 
     // One that nobody has asked to replace may have begun to serve since its last report.
     private bool IsWorthKeeping(PlacedInstance old) =>

@@ -64,7 +64,8 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
 
     /// <summary>The instance that is all that a slot asks for; null if there is none.</summary>
     public PlacedInstance? Newcomer(Slot slot) =>
-        At(slot.Index).FirstOrDefault(instance => instance.Node == slot.Node && IsCurrent(instance) && instance.Report is not { Status.Stale: true });
+        At(slot.Index)
+            .FirstOrDefault(instance => instance.Node == slot.Node && IsCurrent(instance) && instance.Report is not { Status.Stale: true });
 
     /// <summary>Whether no update and no restart has asked to replace an instance.</summary>
     public bool IsCurrent(PlacedInstance instance) =>

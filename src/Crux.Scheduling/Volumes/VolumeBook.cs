@@ -58,7 +58,8 @@ internal sealed class VolumeBook
         void AddHome(VolumeId id, NodeId node, string name) => _homes.TryAdd(id.Index, (node, $"the volume {id} binds it to {name}"));
     }
 
-    public IReadOnlyList<(Slot Slot, string Rule)> Bound => [.. _homes.Select(it => (new Slot(_service, it.Key, it.Value.Node), it.Value.Rule))];
+    public IReadOnlyList<(Slot Slot, string Rule)> Bound =>
+        [.. _homes.Select(it => (new Slot(_service, it.Key, it.Value.Node), it.Value.Rule))];
 
     /// <summary>The service's assignments that may have a process, by index. Those that are being stopped are included.</summary>
     private ILookup<int, (NodeId Node, Assignment Assignment)> Live => field ??= _book.RecordsOf(_service)
@@ -85,7 +86,8 @@ internal sealed class VolumeBook
     /// <summary>The changes to the bindings, after all claims of the step.</summary>
     public IEnumerable<InfoWrite> Writes()
     {
-        var atHome = _paths.Keys.Concat(_wanted).Where(it => IsHome(it.Id.Index, it.Node) && IsConnected(it.Node) && FindDoubt(it.Id) is null);
+        var atHome = _paths.Keys.Concat(_wanted)
+            .Where(it => IsHome(it.Id.Index, it.Node) && IsConnected(it.Node) && FindDoubt(it.Id) is null);
         foreach (var (id, node) in atHome.DistinctBy(it => it.Id))
         {
             var isCreated = _paths.ContainsKey((id, node));
@@ -153,7 +155,8 @@ internal sealed class VolumeBook
     {
         null => $"group info to record the volume {id}",
         // Once its instance has stopped, nothing else would say which copy is the right one.
-        _ when !IsConfirmed(id) && _copies[id].Any(other => other != node) && FindUser(id) is not null => $"group info to record the volume {id}",
+        _ when !IsConfirmed(id) && _copies[id].Any(other => other != node) && FindUser(id) is not null =>
+            $"group info to record the volume {id}",
         var binding when NodeOf(binding) != node || !IsConnected(node) => $"{binding.Node}, which has the volume {id}",
         { Created: true } binding when !_paths.ContainsKey((id, node)) =>
             $"the volume {id}, which {binding.Node} has lost. Restore it there, or run 'crux volume rm {id}' to start with an empty one",

@@ -42,7 +42,8 @@ internal sealed class ChaosLink(SimulatedNode node, ChaosProctor proctor)
                 node.ExtendLease(id, new Instant(message.Lease!.SentTicks) + LeaseBook.Length);
         }
         var report = node.Report(now);
-        var needsLease = now >= _lastAt + ReportPeriod && report.Instances.Any(it => it.Assignment?.Exclusive == true || it.Assignment is null);
+        var needsLease = now >= _lastAt + ReportPeriod
+            && report.Instances.Any(it => it.Assignment?.Exclusive == true || it.Assignment is null);
         if (IsBroken || (_last is not null && report.SaysTheSameAs(_last) && !needsLease))
             return;
         _last = report;

@@ -132,7 +132,9 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
         var changes = new PlanPreview(snapshot.Situation, new() { Release = true }).Compute().Services;
         foreach (var change in changes)
             oracle.Request((service, index, _) => service == change.Name && change.Steps.Any(step => step.Index == index));
-        InfoWrite[] done = oracle.HasJobSucceeded ? [new(IntentKeys.Jobs + "job1", JobCalendar.AsSucceeded("job1", intent, 1).ToByteArray())] : [];
+        InfoWrite[] done = oracle.HasJobSucceeded
+            ? [new(IntentKeys.Jobs + "job1", JobCalendar.AsSucceeded("job1", intent, 1).ToByteArray())]
+            : [];
         world.TryWrite([.. done, new(IntentKeys.StoreHold, null), new(IntentKeys.NodeHold, null), new(IntentKeys.RolloutsLock, [])]);
     }
 
@@ -145,7 +147,8 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
         var isAsked = !allowsStop && random.Next(2) == 0 && world.Leader is not null;
         if (isAsked && StopCheck.Answer(query, world.Leader!.Snapshot.Situation, world.Leader.Snapshot.Table).Stops.Count > 0)
             return false;
-        if ((allowsStop || !change.ChangesNothing(SimulatedFlock.Signatures)) && !world.TryWrite(change.ToTransaction(allowsStop, default).Writes))
+        if ((allowsStop || !change.ChangesNothing(SimulatedFlock.Signatures))
+            && !world.TryWrite(change.ToTransaction(allowsStop, default).Writes))
             return false;
         // A revert also undoes the count that came with the failed version.
         if (wishes.Crashing is "web1" or "part1" && (wishes.Web, wishes.Percent) != (Wishes.Web, Wishes.Percent))

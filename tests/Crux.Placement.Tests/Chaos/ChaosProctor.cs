@@ -7,7 +7,9 @@ using Crux.Store;
 
 namespace Crux.Placement.Tests.Chaos;
 
-/// <summary>What <c>ProctorDriver</c> does, on virtual time: its watch lags, its writes are delayed or lost, and its steps may be slow.</summary>
+/// <summary>
+/// What <c>ProctorDriver</c> does, on virtual time: its watch lags, its writes are delayed or lost, and its steps may be slow.
+/// </summary>
 internal sealed class ChaosProctor
 {
     private readonly ChaosWorld _world;

@@ -61,14 +61,16 @@ internal sealed class ChaosRun
         }
     }
 
-    private void Log(string text) => _trace.Append(CultureInfo.InvariantCulture, $"{ChaosWorld.UnixMsOf(_world.Now) / 1e3 - 3600:0.00} {text}\n");
+    private void Log(string text) =>
+        _trace.Append(CultureInfo.InvariantCulture, $"{ChaosWorld.UnixMsOf(_world.Now) / 1e3 - 3600:0.00} {text}\n");
 
     private void Run(TimeSpan length)
     {
         for (var end = _world.Now + length; _world.Now < end;)
         {
             _world.Run(TimeSpan.FromMilliseconds(250));
-            if (_world.Leader is { } leader && leader.Store == _world.Store && leader.Machine.Intent.Jobs.GetValueOrDefault("job1") is { Succeeded: true })
+            if (_world.Leader is { } leader && leader.Store == _world.Store
+                && leader.Machine.Intent.Jobs.GetValueOrDefault("job1") is { Succeeded: true })
                 _oracle.HasJobSucceeded = true;
         }
     }
@@ -150,7 +152,8 @@ internal sealed class ChaosRun
         var wishes = _operator.Wishes;
         foreach (var service in Wishes.Services)
         {
-            var running = _world.Nodes.SelectMany(node => node.Programs.Where(it => ServiceNames.ApiOf(it.Status.Instance) == service)).ToList();
+            var running = _world.Nodes.SelectMany(node => node.Programs.Where(it => ServiceNames.ApiOf(it.Status.Instance) == service))
+                .ToList();
             if (running.Count != wishes.CountOf(service) || running.Exists(it => it.Status.Phase != InstancePhase.Serving))
                 return $"{running.Count} of {service} run, and {wishes.CountOf(service)} should serve";
             if (running.Exists(it => it.Program != wishes.ProgramOf(service)))
@@ -162,6 +165,8 @@ internal sealed class ChaosRun
         var isBusy = state.Services.Any(service => service.Rollout?.Summary.Phase is RolloutPhase.Rolling or RolloutPhase.Reverting)
             || state.Instances.Any(instance => instance.Outdated) || state.Services.Any(service => service.Ready < service.Wanted);
         var hasOrders = _world.Leader?.Machine.Intent.StopOrders.IsEmpty != true;
-        return isBusy || hasOrders || state is not { Unavailable: "", Holding: "", Hold: null, Rebalancing: false } ? "proctor is not at rest" : null;
+        return isBusy || hasOrders || state is not { Unavailable: "", Holding: "", Hold: null, Rebalancing: false }
+            ? "proctor is not at rest"
+            : null;
     }
 }

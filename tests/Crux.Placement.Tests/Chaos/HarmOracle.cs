@@ -54,10 +54,12 @@ internal sealed class HarmOracle
 
     private void Check()
     {
-        var holders = _world.Nodes.SelectMany(node => node.LeaseHolders(_world.Now).Select(status => $"{status.Id} on {node.Name}")).ToList();
+        var holders = _world.Nodes.SelectMany(node => node.LeaseHolders(_world.Now).Select(status => $"{status.Id} on {node.Name}"))
+            .ToList();
         Assert.True(holders.Count <= 1, $"Two hold the lease: {string.Join(", ", holders)}.");
 
-        var running = _world.Nodes.SelectMany(node => node.Running.Select(status => (Node: node, Status: status, Service: ServiceOf(status)))).ToList();
+        var running = _world.Nodes.SelectMany(
+            node => node.Running.Select(status => (Node: node, Status: status, Service: ServiceOf(status)))).ToList();
         var users = running.Where(it => it.Service is "db1" or "kv1").CountBy(it => (it.Service, it.Status.Index));
         Assert.All(users, user => Assert.True(user.Value == 1, $"Two processes use the volume of {user.Key}."));
         var copies = _world.Nodes.SelectMany(node => node.Volumes).CountBy(id => id);

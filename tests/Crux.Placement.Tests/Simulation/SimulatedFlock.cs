@@ -159,7 +159,8 @@ internal sealed class SimulatedFlock
     }
 
     /// <summary>Runs until proctor has taken every request, and the rollout of web1 is in this state.</summary>
-    public void RunUntil(string state) => RunUntil(() => Proctor.Snapshot.TakenRevision == Proctor.Intent.Revision && Rollout?.State == state);
+    public void RunUntil(string state) =>
+        RunUntil(() => Proctor.Snapshot.TakenRevision == Proctor.Intent.Revision && Rollout?.State == state);
 
     /// <summary>The version of each running process of web1, such as "1112".</summary>
     public string Versions => string.Concat(Running("web1").Select(it => InstanceName.Parse(it.Status.Instance).Version).Order());

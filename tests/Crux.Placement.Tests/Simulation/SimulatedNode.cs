@@ -78,7 +78,8 @@ internal sealed class SimulatedNode(int number)
 
     /// <summary>The instances that have not been stopped, each with its program.</summary>
     public IEnumerable<(InstanceStatus Status, string Program)> Programs =>
-        _processes.Values.Where(it => it.Status.Phase != InstancePhase.Stopped).Select(it => (it.Status, it.Spec.Command[0].Parts[0].Literal));
+        _processes.Values.Where(it => it.Status.Phase != InstancePhase.Stopped)
+            .Select(it => (it.Status, it.Spec.Command[0].Parts[0].Literal));
 
     public void PowerOff()
     {
@@ -106,16 +107,19 @@ internal sealed class SimulatedNode(int number)
         report.SentTicks = now.Ticks;
         foreach (var instance in report.Instances)
             instance.Calls = _calls.GetValueOrDefault(instance.Status.Id)?.Clone();
-        report.Views.AddRange(Dean.Duties.Watch.Select(service => RolloutWitness.ViewOf(service, Calls.Contains(service) ? OffersOf(service) : null)));
+        report.Views.AddRange(
+            Dean.Duties.Watch.Select(service => RolloutWitness.ViewOf(service, Calls.Contains(service) ? OffersOf(service) : null)));
         report.Volumes.AddRange(Volumes.Select(id => new VolumeStatus { Id = id }));
         report.Fetched.Add(Dean.Duties.Fetch.Where(_ => !IsFetchStuck).ToDictionary(sum => sum, _ => ""));
         if (Level == 0)
             return new DeanReport(report) { Level = 0, StoreId = 0, Restarted = false };
         report.Followed.AddRange(Calls);
-        report.Prepared.Add(Dean.Duties.Prepare.ToDictionary(it => it.Key, it => DiskProblem ?? (Lacks.Contains(it.Value) ? "No such program." : "")));
+        report.Prepared.Add(
+            Dean.Duties.Prepare.ToDictionary(it => it.Key, it => DiskProblem ?? (Lacks.Contains(it.Value) ? "No such program." : "")));
         return report;
 
-        IEnumerable<Staging> OffersOf(string service) => Offers.Where(it => ServiceNames.ApiOf(it.Instance) == service).Select(it => it.Staging);
+        IEnumerable<Staging> OffersOf(string service) => Offers.Where(it => ServiceNames.ApiOf(it.Instance) == service)
+            .Select(it => it.Staging);
     }
 
     /// <summary>What the dean's driver does with a share. False if the share is outdated.</summary>

@@ -21,7 +21,8 @@ internal sealed class SimulatedStore
     /// <param name="generation">0 unless it is restored.</param>
     public SimulatedStore(InfoListing? backup = null, long generation = 0)
     {
-        var items = (backup?.Entries ?? []).Select(it => new Item { Key = it.Key, Value = ByteString.CopyFrom(it.Value.Span), Revision = it.Revision });
+        var items = (backup?.Entries ?? [])
+            .Select(it => new Item { Key = it.Key, Value = ByteString.CopyFrom(it.Value.Span), Revision = it.Revision });
         var image = new StateImage { Revision = RestoreOrders.FirstRevisionOf(generation), Items = { items } };
         _state = new InfoState(image.ToByteString(), historyRevisions: 1);
     }

@@ -25,7 +25,8 @@ internal sealed class SimulatedStream
         var bytes = _deanReports.Encode(report, mayShorten: report.Level > 0).ToByteArray();
         var decoded = _proctorReports.Decode(DeanReport.Parser.ParseFrom(bytes))!;
         Assert.True(decoded.HasSameRestAs(report));
-        Assert.Equal(report.Instances.DistinctBy(it => it.Status.Id).ToHashSet(), decoded.Instances.DistinctBy(it => it.Status.Id).ToHashSet());
+        var sent = report.Instances.DistinctBy(it => it.Status.Id).ToHashSet();
+        Assert.Equal(sent, decoded.Instances.DistinctBy(it => it.Status.Id).ToHashSet());
         LastReport = new DeanReport(report);
         return bytes.Length;
     }
