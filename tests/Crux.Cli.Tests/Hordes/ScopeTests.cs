@@ -8,6 +8,7 @@ using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Placement;
 using Crux.Placement.Muster;
+using Crux.Scheduling;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -30,15 +31,21 @@ public sealed class ScopeTests(HordeFlock flock) : IClassFixture<HordeFlock>
         MonitorDesk: GetOverview SetLevel Survey
         MusterDesk: List ListRetention Publish Remove SetRetention
         Operator: GetAuthority GetKeys GetStatus ListMembers ListServices
-        Placements: Apply ControlRollout Delete Force GetLists GetRevision GetState Preview ReadLogs ReleaseVolume Restart RunJob Update
+        Placements: AllowStop Apply CheckStops ControlRollout Delete Force GetLists GetRevision GetState Preview ReadLogs ReleaseVolume Restart RunJob Update
         ProxyDesk: Connect
         Reeve: Find
         """;
 
+    /// <summary>One type of each assembly that has gRPC services.</summary>
+    private static readonly Type[] Markers =
+    [
+        typeof(Protos.Operator), typeof(Store.IGroupInfo), typeof(FileDesk), typeof(Picket.IPicket), typeof(Placements),
+        typeof(Crux.Hordes.HordeDesk), typeof(Crux.Overlay.Overlays), typeof(Crux.Monitoring.MonitorDesk),
+    ];
+
     private static readonly List<MethodDescriptor> Methods =
     [
-        .. new[] { typeof(Protos.Operator), typeof(Store.IGroupInfo), typeof(FileDesk), typeof(Picket.IPicket), typeof(Placements), typeof(Crux.Monitoring.MonitorDesk) }
-            .SelectMany(type => type.Assembly.GetTypes()).Where(type => type.IsAbstract && type.IsSealed)
+        .. Markers.SelectMany(type => type.Assembly.GetTypes()).Where(type => type.IsAbstract && type.IsSealed)
             .Select(type => type.GetProperty("Descriptor")?.GetValue(null)).OfType<ServiceDescriptor>().SelectMany(service => service.Methods).OrderBy(it => $"{it.Service.Name} {it.Name}", StringComparer.Ordinal),
     ];
 
@@ -111,11 +118,17 @@ public sealed class ScopeTests(HordeFlock flock) : IClassFixture<HordeFlock>
             ("Publish", new PublishRequest { Document = Sign(MusterRules.Kind, record) }),
             ("Apply", new ApplyRequest { Document = Sign(ListFormat.Kind, new ListBody { Version = 2, Horde = "other", Name = "copy", Source = "run copy1", Artifacts = { ListFormat.ArtifactOf(record) } }) }),
             ("Apply", new ApplyRequest { Document = Sign(ListFormat.Kind, new ListBody { Version = 2, Horde = "shop", Name = "front", Source = "run x1 { exec \"/bin/true\" }" }) }),
+            // The answer would name the instances of other hordes.
+            ("Placements.CheckStops", new StopQuery { OwnNode = true }),
+            ("Placements.CheckStops", new StopQuery { DroppedServices = { "shop--web1" } }),
         ];
         // Announcing a file without sending it proves nothing.
         await CallAsync(node, FileDesk.Descriptor.FindMethodByName("Put"), "other", new PutRequest { Header = new() { Checksum = checksum } });
-        foreach (var (method, request) in calls)
-            Assert.Equal(StatusCode.PermissionDenied, (await CallAsync(node, Methods.Single(it => it.Name == method), "other", request)).Status.StatusCode);
+        foreach (var (name, request) in calls)
+        {
+            var method = Methods.Single(it => it.FullName.EndsWith($".{name}", StringComparison.Ordinal));
+            Assert.Equal(StatusCode.PermissionDenied, (await CallAsync(node, method, "other", request)).Status.StatusCode);
+        }
 
         // Through the socket, where only the signature is checked.
         foreach (var horde in new[] { "shop", "mill" })
