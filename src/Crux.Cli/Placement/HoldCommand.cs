@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Diagnostics;
+using Crux.Cli.Files;
 using Crux.Cli.Text;
 using Crux.Intent;
 using Crux.Placement;
@@ -9,6 +11,11 @@ namespace Crux.Cli.Placement;
 /// <summary><c>crux hold</c>, <c>crux hold release</c> and <c>crux node forget</c>.</summary>
 internal static class HoldCommand
 {
+    /// <summary>A new proctor gives the nodes 10 to 30 seconds to report. After this time the command gives up.</summary>
+    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(40);
+
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(250);
+
     private static readonly StateRequest Summary = new() { OnlySummary = true, Service = "-" };
 
     public static Command Create(Terminal terminal, GlobalOptions options)
@@ -48,7 +55,15 @@ internal static class HoldCommand
 
     private static async Task<PlacementState> DemandStateAsync(PlacementClient client, CancellationToken cancellationToken)
     {
+        using var progress = new ProgressLine(client.Run.Terminal);
         var state = await client.GetStateAsync(Summary, cancellationToken);
+        // These commands usually follow a restore or a power cut, and both start a new proctor.
+        for (var watch = Stopwatch.StartNew(); state.Holding.Length > 0 && watch.Elapsed < StartLimit;)
+        {
+            progress.Show("waiting for the nodes to report to a new proctor");
+            await Task.Delay(LookPeriod, cancellationToken);
+            state = await client.GetStateAsync(Summary, cancellationToken);
+        }
         var obstacle = state.Unavailable + state.Holding;
         return obstacle.Length == 0 ? state : throw new Failure(ExitCode.Refused, $"{obstacle} Try again in a moment.");
     }
@@ -57,8 +72,7 @@ internal static class HoldCommand
     {
         var state = await DemandStateAsync(client, cancellationToken);
         var hold = state.Hold;
-        var release = hold is null ? new() : await client.Calls.PreviewAsync(new() { Release = true }, client.Options(cancellationToken));
-        release.Admission = null;
+        var release = hold is null ? new() : await PreviewReleaseAsync(client, cancellationToken);
         var absent = state.Absent.Select(node => new AbsentNodeJson(node.Node, Words.Hex(node.NodeId), node.Awaited)).OrderBy(it => it.Name, NaturalOrder.Instance);
         var answer = new HoldJson(
             hold is not null,
@@ -70,6 +84,13 @@ internal static class HoldCommand
             [.. release.Services.Select(ServiceChangeJson.Of)]);
         client.Run.Answer(() => answer, terminal => Write(terminal, answer, release));
         return ExitCode.Ok;
+    }
+
+    private static async Task<PreviewReply> PreviewReleaseAsync(PlacementClient client, CancellationToken cancellationToken)
+    {
+        var preview = await client.Calls.PreviewAsync(new() { Release = true }, client.Options(cancellationToken));
+        // A preview also lists the services that no node can take, and a release does nothing to them.
+        return new PreviewReply { Services = { preview.Services.Where(service => service.Steps.Count > 0) } };
     }
 
     private static string NameOf(HoldCause cause) => cause switch
