@@ -20,12 +20,17 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
     private List<UnreplacedStop> _stops = [];
     private StopQuery _query = new();
 
+    /// <summary>Why proctor could not be asked; null if it answered, or if it stops instances without an order.</summary>
+    private string? _obstacle;
+
     /// <summary>Call it before the change.</summary>
     /// <exception cref="Failure">The change would stop instances, and the command lacks the flag.</exception>
     public async Task CheckAsync(StopQuery query, CancellationToken cancellationToken)
     {
         _query = query;
-        _stops = await AskAsync(cancellationToken);
+        var reply = await AskAsync(cancellationToken);
+        _stops = [.. reply.Stops];
+        _obstacle = reply is { Unavailable.Length: > 0, IsUnguarded: false } ? reply.Unavailable : null;
         if (_stops.Count > 0 && !run.AllowsStop)
             throw new Failure(ExitCode.No, StopText.Unchanged(_stops));
     }
@@ -34,19 +39,24 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
     public async Task WarnAsync(StopQuery query, CancellationToken cancellationToken)
     {
         _query = query;
-        if (await AskAsync(cancellationToken) is [_, ..] stops)
+        if ((await AskAsync(cancellationToken)).Stops is [_, ..] stops)
             run.Warn($"This would stop {StopText.Describe(stops)} It needs --allow-stop.");
     }
 
     /// <summary>Call it after the change. It lets proctor stop what the check has found.</summary>
     public async Task ConfirmAsync(CancellationToken cancellationToken)
     {
+        if (_obstacle is not null && run.AllowsStop)
+        {
+            run.Warn($"--allow-stop has no effect: proctor could not say what this change stops, because {_obstacle}. "
+                + "If 'crux ps' shows instances that should stop, apply their list with --allow-stop.");
+        }
         if (_stops.Count == 0)
             return;
         // Proctor must have the node's new attributes first, or it would find nothing to stop and drop the order.
         for (var watch = Stopwatch.StartNew(); _query.OwnNode && watch.Elapsed < ReportLimit; await Task.Delay(LookPeriod, cancellationToken))
         {
-            if (await AskAsync(cancellationToken) is [])
+            if ((await AskAsync(cancellationToken)).Stops is [])
                 break;
         }
         var request = new AllowStopRequest { Services = { _stops.Select(stop => stop.Service) } };
@@ -57,16 +67,16 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
         run.Warn($"This stops {StopText.Describe(_stops)}");
     }
 
-    private async Task<List<UnreplacedStop>> AskAsync(CancellationToken cancellationToken)
+    private async Task<StopReply> AskAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return [.. (await _client.Calls.CheckStopsAsync(_query, MusterLookup.Within(node, cancellationToken))).Stops];
+            return await _client.Calls.CheckStopsAsync(_query, MusterLookup.Within(node, cancellationToken));
         }
         catch (RpcException problem) when (problem.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied)
         {
             // The node runs an earlier release, or will refuse the change itself.
-            return [];
+            return new StopReply();
         }
     }
 }
