@@ -38,9 +38,13 @@ internal static class WhyCommand
     private static void Write(Terminal terminal, PlacementState state, ServiceState service)
     {
         terminal.Out.WriteLine(new Cell($"{service.Statement}    (list '{service.List}', runs {service.Instance})", Tone.Strong).For(terminal));
+        var unplaced = service.Unplaced > 0 ? $"; no node can take {service.Unplaced}" : "";
+        // They are not among the ready ones, although they may serve.
+        var strays = state.Instances.Count(instance => instance.OutOfPlace.Length > 0);
+        var outOfPlace = strays > 0 ? $"; {strays} more running out of place" : "";
         terminal.Out.WriteLine(service is { Job: not null, Wanted: 0 }
             ? $"It is a job, and needs no instance now. See 'crux jobs {service.Name}'.\n"
-            : $"{service.Ready} of {service.Wanted} {(service.Job is null ? "serving" : "finished")}{(service.Unplaced > 0 ? $"; no node can take {service.Unplaced}" : "")}.\n");
+            : $"{service.Ready} of {service.Wanted} {(service.Job is null ? "serving" : "finished")}{unplaced}{outOfPlace}.\n");
         var left = (int)state.Nodes;
         var table = new TextTable("REMOVED", "LEFT", "RULE");
         table.Add("", $"{left}", "all nodes");
