@@ -49,6 +49,7 @@ internal sealed class RunningFlock(LabFlock flock) : IAsyncDisposable
     {
         var crux = StartCrux(arguments);
         Assert.True(await crux.WaitForExitAsync(2 * Limit, Cancel) == expected, $"crux {string.Join(' ', arguments)}\n{crux.Story}\n{Stories}");
+        TestContext.Current.TestOutputHelper?.WriteLine($"$ crux {string.Join(' ', arguments)}\n{crux.Story}");
         return crux.Out + crux.Error;
     }
 
@@ -56,6 +57,25 @@ internal sealed class RunningFlock(LabFlock flock) : IAsyncDisposable
         flock.Lab.Start($"crux{Interlocked.Increment(ref _commands)}", Programs.CruxCli, ["--socket", Asked.Socket, "--operator-key", flock.Lab.Directory.In("lab.operator"), "--timeout", "60s", .. arguments]);
 
     public async Task<List<ShownInstance>> PsAsync(params string[] arguments) => Read(await CruxAsync(["ps", "--json", .. arguments])).Instances;
+
+    /// <summary>Runs <c>crux</c> with <c>--json</c>, and demands exit code 0.</summary>
+    public async Task<JsonElement> JsonAsync(params string[] arguments) => JsonElement.Parse(await CruxAsync([.. arguments, "--json"]));
+
+    /// <summary>Repeats a command with <c>--json</c> until it succeeds with the wanted answer.</summary>
+    public async Task<JsonElement> WhenJsonAsync(string[] arguments, Func<JsonElement, bool> holds)
+    {
+        var answer = default(JsonElement);
+        await UntilAsync([.. arguments, "--json"], output => holds(answer = JsonElement.Parse(output)));
+        TestContext.Current.TestOutputHelper?.WriteLine($"$ crux {string.Join(' ', arguments)} --json\n{answer}");
+        return answer;
+    }
+
+    /// <summary>Waits until proctor is on hold, and returns the answer of <c>crux hold</c>.</summary>
+    public Task<JsonElement> WhenHeldAsync() => WhenJsonAsync(["hold"], hold => hold.GetProperty("held").GetBoolean());
+
+    /// <summary>Waits until the kernel lists exactly <paramref name="count"/> processes of a command.</summary>
+    public Task WhenRunningAsync(string command, int count) => Eventually.HoldsAsync(
+        Limit, () => Pids(command) is var pids && pids.Count == count ? null : $"'{command}' runs {pids.Count} times.\n{Stories}", Cancel);
 
     /// <summary>Waits until a working proctor shows exactly <paramref name="count"/> instances, all serving, and none on <paramref name="notOn"/>.</summary>
     public async Task<List<ShownInstance>> WhenServingAsync(int count, FulcrumHost? notOn = null)
