@@ -72,7 +72,10 @@ internal sealed class GlobalOptions
     public Option<string?> Horde { get; }
 
     /// <summary>Only on the commands that can take a node from an instance.</summary>
-    public Option<bool> AllowStop { get; } = new("--allow-stop") { Description = "Also if this stops running instances without a replacement" };
+    public Option<bool> AllowStop { get; } = new("--allow-stop")
+    {
+        Description = "Also if this stops running instances without a replacement",
+    };
 
     /// <summary>Only of the commands that give orders.</summary>
     public Option<string[]> Believe { get; } = new("--believe") { Description = "Sign despite a failed check of the node's answer; the error message gives the ID", HelpName = "ID" };

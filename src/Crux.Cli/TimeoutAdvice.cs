@@ -18,6 +18,7 @@ internal static class TimeoutAdvice
         "info put" or "info delete" or "info txn" => "crux info get KEY",
         "run" or "apply" or "delete" => "crux lists",
         "restart" or "rebalance" or "node drain" or "node undrain" => "crux ps",
+        "hold release" or "node forget" => "crux hold",
         "publish" => "crux muster",
         _ => null,
     };

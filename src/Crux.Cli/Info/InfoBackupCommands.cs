@@ -113,7 +113,8 @@ internal static class InfoBackupCommands
 
         // Before the store changes, so that no application finds its secrets locked.
         var locked = await TryUnlockAsync(node, root, backup, cancellationToken);
-        var revision = await UploadAsync(run, info, restored, RestoreOrders.Sign(root, flock.Lineage, backup, present, DateTimeOffset.UtcNow), cancellationToken);
+        var order = RestoreOrders.Sign(root, flock.Lineage, backup, present, DateTimeOffset.UtcNow);
+        var revision = await UploadAsync(run, info, restored, order, cancellationToken);
         run.Answer(
             () => JsonOf(path, backup, revision),
             screen => screen.Out.WriteLine($"Restored {CountOf(backup)} from {Words.At(backup.TakenUnixMs)}. Revisions continue from {revision}."));

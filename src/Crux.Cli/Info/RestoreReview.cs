@@ -19,9 +19,11 @@ internal static class RestoreReview
     public static async Task DemandHoldSupportAsync(NodeConnection node, CancellationToken cancellationToken)
     {
         var members = (await node.Operator.ListMembersAsync(new(), node.Within(cancellationToken))).Members;
-        var old = members.FirstOrDefault(member => !Version.TryParse(member.Version.Split('+', '-')[0], out var version) || version < FirstWithHold);
+        var old = members.FirstOrDefault(member =>
+            !Version.TryParse(member.Version.Split('+', '-')[0], out var version) || version < FirstWithHold);
         if (old is not null)
-            throw new Failure(ExitCode.Refused, $"Nothing was restored: {old.Name} runs a release that ignores --hold. Upgrade or stop it first.");
+            throw new Failure(
+                ExitCode.Refused, $"Nothing was restored: {old.Name} runs a release that ignores --hold. Upgrade or stop it first.");
     }
 
     /// <summary>Names what a restore without a hold would undo, and asks if somebody is at the terminal.</summary>
@@ -66,7 +68,8 @@ internal static class RestoreReview
     }
 
     private static string Names(List<string> names) =>
-        string.Join(", ", names.Order(StringComparer.Ordinal).Take(MaxNamed)) + (names.Count > MaxNamed ? $" and {names.Count - MaxNamed} more" : "");
+        string.Join(", ", names.Order(StringComparer.Ordinal).Take(MaxNamed))
+            + (names.Count > MaxNamed ? $" and {names.Count - MaxNamed} more" : "");
 
     private static async Task<PlacementState> ReadStateAsync(CommandRun run, NodeConnection node, CancellationToken cancellationToken)
     {

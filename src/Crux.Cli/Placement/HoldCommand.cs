@@ -31,25 +31,39 @@ internal static class HoldCommand
 
     public static Command CreateForget(Terminal terminal, GlobalOptions options)
     {
-        var names = new Argument<string[]>("NODE") { Description = "A name or an id, as 'crux hold' shows them", Arity = ArgumentArity.OneOrMore };
+        var names = new Argument<string[]>("NODE")
+        {
+            Description = "A name or an id, as 'crux hold' shows them",
+            Arity = ArgumentArity.OneOrMore,
+        };
         var command = new TaughtCommand("forget", "Tells proctor not to expect nodes that are gone for good.")
         {
             Arguments = { names },
             Examples = [("crux node forget n4", "no hold or job waits for it any more")],
         };
-        command.SetAction(PlacementClient.Action(terminal, options, (client, stop) => ForgetAsync(client, client.Run.Parsed.GetValue(names)!, stop)));
+        command.SetAction(
+            PlacementClient.Action(terminal, options, (client, stop) => ForgetAsync(client, client.Run.Parsed.GetValue(names)!, stop)));
         return command;
     }
 
     private static TaughtCommand CreateRelease(Terminal terminal, GlobalOptions options)
     {
-        var done = new Option<string[]>("--done") { Description = "A 'once' job that has succeeded and must not run again; can be repeated", HelpName = "JOB" };
+        var done = new Option<string[]>("--done")
+        {
+            Description = "A 'once' job that has succeeded and must not run again; can be repeated",
+            HelpName = "JOB",
+        };
         var command = new TaughtCommand("release", "Ends the hold, so that proctor does what 'crux hold' shows.")
         {
             Options = { done },
-            Examples = [("crux hold release", "see 'crux hold' first"), ("crux hold release --done migrate1", "it succeeded after the backup")],
+            Examples =
+            [
+                ("crux hold release", "see 'crux hold' first"),
+                ("crux hold release --done migrate1", "it succeeded after the backup"),
+            ],
         };
-        command.SetAction(PlacementClient.Action(terminal, options, (client, stop) => ReleaseAsync(client, client.Run.Parsed.GetValue(done) ?? [], stop)));
+        command.SetAction(
+            PlacementClient.Action(terminal, options, (client, stop) => ReleaseAsync(client, client.Run.Parsed.GetValue(done) ?? [], stop)));
         return command;
     }
 
@@ -73,7 +87,8 @@ internal static class HoldCommand
         var state = await DemandStateAsync(client, cancellationToken);
         var hold = state.Hold;
         var release = hold is null ? new() : await PreviewReleaseAsync(client, cancellationToken);
-        var absent = state.Absent.Select(node => new AbsentNodeJson(node.Node, Words.Hex(node.NodeId), node.Awaited)).OrderBy(it => it.Name, NaturalOrder.Instance);
+        var absent = state.Absent.Select(node => new AbsentNodeJson(node.Node, Words.Hex(node.NodeId), node.Awaited))
+            .OrderBy(it => it.Name, NaturalOrder.Instance);
         var answer = new HoldJson(
             hold is not null,
             hold is null ? null : NameOf(hold.Cause),
@@ -103,7 +118,8 @@ internal static class HoldCommand
 
     private static void Write(Terminal terminal, HoldJson hold, PreviewReply release)
     {
-        terminal.Out.WriteLine(hold.Held ? new Cell($"Proctor has been on hold since {hold.Since}.", Tone.Strong).For(terminal) : "Proctor is not on hold.");
+        var held = new Cell($"Proctor has been on hold since {hold.Since}.", Tone.Strong);
+        terminal.Out.WriteLine(hold.Held ? held.For(terminal) : "Proctor is not on hold.");
         if (hold.Held)
             terminal.Out.WriteLine(new Cell(hold.Reason!).Text);
         if (hold.Until is not null)
@@ -129,13 +145,15 @@ internal static class HoldCommand
         var state = await DemandStateAsync(client, cancellationToken);
         var reply = await client.Calls.ReleaseHoldAsync(new() { DoneJobs = { doneJobs } }, client.Options(cancellationToken));
         if (!reply.Changed && state.Hold is not null)
-            throw new Failure(ExitCode.Refused, $"Proctor has not stored the hold yet, so it can't be released. {state.StoreProblem} Try again.");
+            throw new Failure(
+                ExitCode.Refused, $"Proctor has not stored the hold yet, so it can't be released. {state.StoreProblem} Try again.");
         if (!reply.Changed && doneJobs.Length > 0)
             throw new Failure(ExitCode.No, "Proctor is not on hold, so no job was recorded as done. See 'crux jobs'.");
         await Waiting.DemandTakenAsync(client, reply, Summary, cancellationToken);
         client.Run.Answer(
             () => new ChangeJson(reply.Changed, reply.Revision, Done: true, []),
-            terminal => terminal.Out.WriteLine(reply.Changed ? "Released the hold. Follow the changes with 'crux ps'." : "Proctor is not on hold."));
+            terminal =>
+                terminal.Out.WriteLine(reply.Changed ? "Released the hold. Follow the changes with 'crux ps'." : "Proctor is not on hold."));
         return ExitCode.Ok;
     }
 
@@ -145,7 +163,8 @@ internal static class HoldCommand
         var nodes = names.Select(name => absent.Where(node => node.Node == name || Words.Hex(node.NodeId) == name).ToList() switch
         {
             [var one] => one,
-            [] => throw new Failure(ExitCode.No, $"Proctor misses no node '{name}', so nothing was changed. 'crux hold' lists the absent nodes."),
+            [] => throw new Failure(
+                ExitCode.No, $"Proctor misses no node '{name}', so nothing was changed. 'crux hold' lists the absent nodes."),
             var several => throw new Failure(ExitCode.Refused, $"'{name}' fits {several.Count} absent nodes. Give an id from 'crux hold'."),
         }).ToList();
 
@@ -153,8 +172,10 @@ internal static class HoldCommand
         foreach (var node in nodes)
             reply.MergeFrom(await client.Calls.ForgetNodeAsync(new() { NodeId = node.NodeId }, client.Options(cancellationToken)));
         await Waiting.DemandTakenAsync(client, reply, Summary, cancellationToken);
-        var forgotten = new Cell($"Proctor no longer expects {string.Join(", ", nodes.Select(node => node.Node))}. A node that returns is expected again.");
-        client.Run.Answer(() => new ChangeJson(reply.Changed, reply.Revision, Done: true, []), terminal => terminal.Out.WriteLine(forgotten.Text));
+        var forgotten = new Cell(
+            $"Proctor no longer expects {string.Join(", ", nodes.Select(node => node.Node))}. A node that returns is expected again.");
+        client.Run.Answer(
+            () => new ChangeJson(reply.Changed, reply.Revision, Done: true, []), terminal => terminal.Out.WriteLine(forgotten.Text));
         reply.Warnings.ToList().ForEach(client.Run.Warn);
         return ExitCode.Ok;
     }

@@ -10,5 +10,6 @@ internal sealed record InstanceJson(
 {
     public static List<InstanceJson> Of(IEnumerable<InstanceState> instances) => [.. PlacementText.InOrder(instances).Select(it => new InstanceJson(
         it.Name, it.Status.Instance, it.Node, it.State, it.Status.Pid == 0 ? null : it.Status.Pid, new(it.Status.Ports, StringComparer.Ordinal), it.Status.Restarts,
-        it.Status.Index, it.Status.Id, it.List, it.Address, it.Outdated, it.Status.Reason, it.Status.LastExit, it.Status.LastOutput, it.Stage, it.OutOfPlace))];
+        it.Status.Index, it.Status.Id, it.List, it.Address, it.Outdated, it.Status.Reason,
+            it.Status.LastExit, it.Status.LastOutput, it.Stage, it.OutOfPlace))];
 }

@@ -18,6 +18,9 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
 
     private readonly PlacementClient _client = new(run, node);
     private List<UnreplacedStop> _stops = [];
+
+    /// <summary>Exclusive instances that the change moves. That needs no flag, but proctor stops none of them without an order.</summary>
+    private List<UnreplacedStop> _moves = [];
     private StopQuery _query = new();
 
     /// <summary>Why proctor could not be asked; null if it answered, or if it stops instances without an order.</summary>
@@ -30,6 +33,7 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
         _query = query;
         var reply = await AskAsync(cancellationToken);
         _stops = [.. reply.Stops];
+        _moves = [.. reply.Moves];
         _obstacle = reply is { Unavailable.Length: > 0, IsUnguarded: false } ? reply.Unavailable : null;
         if (_stops.Count > 0 && !run.AllowsStop)
             throw new Failure(ExitCode.No, StopText.Unchanged(_stops));
@@ -51,20 +55,26 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
             run.Warn($"--allow-stop has no effect: proctor could not say what this change stops, because {_obstacle}. "
                 + "If 'crux ps' shows instances that should stop, apply their list with --allow-stop.");
         }
-        if (_stops.Count == 0)
+        List<UnreplacedStop> ordered = [.. _stops, .. _moves];
+        if (ordered.Count == 0)
             return;
-        // Proctor must have the node's new attributes first, or it would find nothing to stop and drop the order.
-        for (var watch = Stopwatch.StartNew(); _query.OwnNode && watch.Elapsed < ReportLimit; await Task.Delay(LookPeriod, cancellationToken))
-        {
-            if ((await AskAsync(cancellationToken)).Stops is [])
-                break;
-        }
-        var request = new AllowStopRequest { Services = { _stops.Select(stop => stop.Service) } };
+        if (_query.OwnNode)
+            await AwaitReportAsync(cancellationToken);
+        var request = new AllowStopRequest { Services = { ordered.Select(stop => stop.Service).Distinct() } };
         // For a manifest the order must cover the whole service, because proctor checks the change again.
         if (_query.Manifest.IsEmpty)
-            request.NodeIds.AddRange(_stops.SelectMany(stop => stop.Instances).Select(instance => instance.NodeId).Distinct());
+            request.NodeIds.AddRange(ordered.SelectMany(stop => stop.Instances).Select(instance => instance.NodeId).Distinct());
         await _client.Calls.AllowStopAsync(request, _client.Options(cancellationToken));
-        run.Warn($"This stops {StopText.Describe(_stops)}");
+        if (_stops.Count > 0)
+            run.Warn($"This stops {StopText.Describe(_stops)}");
+    }
+
+    // Proctor must have the node's new attributes first, or it would find nothing to stop and drop the order.
+    private async Task AwaitReportAsync(CancellationToken cancellationToken)
+    {
+        var watch = Stopwatch.StartNew();
+        while (watch.Elapsed < ReportLimit && await AskAsync(cancellationToken) is not { Stops: [], Moves: [] })
+            await Task.Delay(LookPeriod, cancellationToken);
     }
 
     private async Task<StopReply> AskAsync(CancellationToken cancellationToken)

@@ -64,7 +64,8 @@ internal static class UpdateCommand
         var record = await MusterLookup.FindAsync(client.Node, keyPath, wanted.ToString(), cancellationToken) ?? throw new Failure(ExitCode.No, $"{wanted} was just removed. See 'crux muster {name}'.");
         var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
         // Tied to the service's own document if it has one, so that nodes need not fetch the whole list.
-        var listed = list.ServiceHashes.ElementAtOrDefault(list.Instances.ToList().FindIndex(it => InstanceName.Parse(it).Api == name)) ?? list.Hash;
+        var listed = list.ServiceHashes.ElementAtOrDefault(list.Instances.ToList().FindIndex(it => InstanceName.Parse(it).Api == name))
+            ?? list.Hash;
         var body = new UpdateBody { Version = ListFormat.VersionFor(client.Node.Horde), Horde = client.Node.Horde, List = listed, Artifact = ListFormat.ArtifactOf(record), Newest = published[0].ToString() };
         var document = SignedDocument.Sign(key, ListFormat.UpdateKind, $"{flock.Bloc}/{flock.Flock}", body.ToByteArray());
         var reply = await client.Calls.UpdateAsync(new ApplyRequest { Document = ByteString.CopyFrom(document) }, client.Options(cancellationToken));

@@ -56,7 +56,8 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
     /// <summary>Why an instance that should be replaced never will be; null if there is no such instance, or it may yet be.</summary>
     public static string? FindStray(PlacementState state)
     {
-        var settled = state.Services.Where(service => service.Ready >= service.Wanted - service.Unplaced).Select(service => service.Name).ToHashSet();
+        var settled = state.Services.Where(service => service.Ready >= service.Wanted - service.Unplaced)
+            .Select(service => service.Name).ToHashSet();
         var stray = state.Instances.FirstOrDefault(it => it is { Outdated: true, OutOfPlace.Length: > 0 } && settled.Contains(it.Name));
         return stray is null || state.Hold is not null ? null : PlacementText.OutOfPlace(stray);
     }
@@ -66,7 +67,10 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
     {
         var verdict = new WaitVerdict(state.Instances.Count == 0, $"{PlacementText.Count(state.Instances.Count, "instance")} left");
         if (state.Instances.FirstOrDefault(instance => instance.State == InstanceStates.Unknown) is { } away)
-            return verdict with { Problem = $"{away.Node} is away, so {PlacementText.Label(away)} may still run. It is stopped when that node returns." };
+            return verdict with
+            {
+                Problem = $"{away.Node} is away, so {PlacementText.Label(away)} may still run. It is stopped when that node returns.",
+            };
         if (!verdict.IsDone || state.Absent.Where(node => node.MayRunList).Select(node => node.Node).ToList() is not [var first, ..] absent)
             return verdict;
         return verdict with
@@ -101,5 +105,6 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
     public static bool IsHeld(PlacementState state) =>
         state.Services.Count == 0 || state.Services.Any(service => service.WaitsFor.Length > 0) || state.Instances.Any(it => it.Outdated);
 
-    private static string Blocked(ServiceState service) => $"{service.Name} keeps its instances, and waits for {service.WaitsFor.TrimEnd('.')}.";
+    private static string Blocked(ServiceState service) =>
+        $"{service.Name} keeps its instances, and waits for {service.WaitsFor.TrimEnd('.')}.";
 }

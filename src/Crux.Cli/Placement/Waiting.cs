@@ -73,7 +73,8 @@ internal sealed class Waiting(string until, bool mayForce = false)
             run.Warn(warning);
         if (!waits)
         {
-            PlacementText.WarnOfProctor(run, await LookAsync(client, new StateRequest { OnlySummary = true, Service = "-" }, cancellationToken));
+            PlacementText.WarnOfProctor(
+                run, await LookAsync(client, new StateRequest { OnlySummary = true, Service = "-" }, cancellationToken));
             return ExitCode.Ok;
         }
         try

@@ -60,7 +60,8 @@ public static class PlacementScopes
     }
 
     private static void DemandOwnManifest(StopQuery query, HordeCall call) => call.Demand(
-        query.Equals(new StopQuery { Manifest = query.Manifest }) && Document.Of(query.Manifest)?.Manifest is { } manifest && call.Owns(manifest.App));
+        query.Equals(new StopQuery { Manifest = query.Manifest })
+            && Document.Of(query.Manifest)?.Manifest is { } manifest && call.Owns(manifest.App));
 
     private static void AddChanges(ScopeTable table)
     {

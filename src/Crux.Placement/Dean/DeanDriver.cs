@@ -66,7 +66,8 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
             share = share.RefuseNew(before, DiskProblem);
         foreach (var refusal in share.Refused.DistinctBy(it => (it.Assignment.Service, it.Reason)))
             reporter.Refused(refusal.Assignment.Id, refusal.Reason);
-        var prepared = share.Stored.Duties?.Prepare.ToDictionary(it => it.Key, it => DiskProblem ?? InstalledPrograms.FindProblem(it.Value) ?? "");
+        var prepared = share.Stored.Duties?.Prepare
+            .ToDictionary(it => it.Key, it => DiskProblem ?? InstalledPrograms.FindProblem(it.Value) ?? "");
         Update(() =>
         {
             machine.Share = share;

@@ -24,7 +24,8 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
 
     public IReadOnlyList<Google.Protobuf.Reflection.ServiceDescriptor> OperatorServices => [CommandDesk.Descriptor];
 
-    public IEnumerable<string> Warnings => _local.Warnings.Concat(_driver?.DiskProblem is { } problem ? [problem] : []).Concat(_link?.Warnings ?? []);
+    public IEnumerable<string> Warnings =>
+        _local.Warnings.Concat(_driver?.DiskProblem is { } problem ? [problem] : []).Concat(_link?.Warnings ?? []);
 
     /// <summary>This node's instances, without asking proctor.</summary>
     public IEnumerable<InstanceState> Instances =>

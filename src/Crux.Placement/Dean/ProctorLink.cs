@@ -40,7 +40,8 @@ internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<
             {
                 await Loops.UntilFirstEndsAsync(cancellationToken, token => AttendAsync(leader, token), token => node.View.WhenAsync(view => view.Leader != leader.Id, token));
             }
-            catch (Exception problem) when ((PlacementFault.IsOfNetwork(problem) || problem is InvalidDataException) && !cancellationToken.IsCancellationRequested)
+            catch (Exception problem) when ((PlacementFault.IsOfNetwork(problem) || problem is InvalidDataException)
+                && !cancellationToken.IsCancellationRequested)
             {
                 reporter.LinkEnded(problem.Message);
             }

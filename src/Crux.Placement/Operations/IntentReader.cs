@@ -7,7 +7,9 @@ using Crux.Store.Manifests;
 
 namespace Crux.Placement.Operations;
 
-/// <summary>Reads placement and manifests from group info. It keeps the last result, so that only what has changed is parsed again.</summary>
+/// <summary>
+/// Reads placement and manifests from group info. It keeps the last result, so that only what has changed is parsed again.
+/// </summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class IntentReader(NodeContext node)
 {
@@ -21,5 +23,6 @@ internal sealed class IntentReader(NodeContext node)
         return _last = _last.UpdatedTo(placement with { Entries = [.. manifests.Entries, .. placement.Entries] });
     }
 
-    public async Task<Catalog> ReadCatalogAsync(CancellationToken cancellationToken) => new(await ReadAsync(cancellationToken), Signatures.Of(node));
+    public async Task<Catalog> ReadCatalogAsync(CancellationToken cancellationToken) =>
+        new(await ReadAsync(cancellationToken), Signatures.Of(node));
 }

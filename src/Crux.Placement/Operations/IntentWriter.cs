@@ -122,7 +122,11 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
     {
         if (request.Services.Count == 0 || request.NodeIds.Any(id => id.Length != NodeId.SizeBytes))
             throw PlacementFault.Refused("The request names no service, or a node that can't be read.");
-        var order = new StopOrder { Services = { request.Services }, Nodes = { request.NodeIds.Select(id => NodeId.Read(id.Span).ToString()) } };
+        var order = new StopOrder
+        {
+            Services = { request.Services },
+            Nodes = { request.NodeIds.Select(id => NodeId.Read(id.Span).ToString()) },
+        };
         // Named after its content, so that it replaces only the same order.
         var write = StopOrderRules.Write(new Document(order.ToByteArray()).Hash, order);
         return await WriteAsync(write.Key, write.Value, cancellationToken);
@@ -137,7 +141,8 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
         if (intent.NodeHold is null && intent.StoreHold is null)
             return new IntentReply();
         var now = node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var done = jobs.Distinct().Select(job => new InfoWrite(IntentKeys.Jobs + job, JobCalendar.AsSucceeded(job, intent, now).ToByteArray()));
+        var done = jobs.Distinct()
+            .Select(job => new InfoWrite(IntentKeys.Jobs + job, JobCalendar.AsSucceeded(job, intent, now).ToByteArray()));
         InfoWrite[] writes = [.. done, new(IntentKeys.NodeHold, null), new(IntentKeys.StoreHold, null), new(IntentKeys.RolloutsLock, [])];
         return new IntentReply { Changed = true, Revision = (await _store.CommitAsync(new([], writes), cancellationToken)).Revision };
     }
@@ -151,7 +156,8 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
         var outcome = await _store.CommitAsync(new([], [new(IntentKeys.Nodes + id, null)]), cancellationToken);
         var reply = new IntentReply { Changed = intent.Nodes.ContainsKey(id), Revision = outcome.Revision };
         if (VolumesOn(id, intent) is { Count: > 0 } volumes)
-            reply.Warnings.Add($"These volumes are still bound to the node, so their instances wait: {string.Join(", ", volumes)}. See 'crux volume rm'.");
+            reply.Warnings.Add(
+                $"These volumes are still bound to the node, so their instances wait: {string.Join(", ", volumes)}. See 'crux volume rm'.");
         return reply;
     }
 

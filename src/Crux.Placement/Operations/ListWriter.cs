@@ -38,12 +38,14 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
     }
 
     // Null if another change came first.
-    private async Task<IntentReply?> TryApplyAsync(Document document, ApplyRequest request, IntentSnapshot intent, CancellationToken cancellationToken)
+    private async Task<IntentReply?> TryApplyAsync(
+        Document document, ApplyRequest request, IntentSnapshot intent, CancellationToken cancellationToken)
     {
         var signatures = Signatures.Of(node).With(intent.Hordes);
         var change = ListChange.Apply(intent, document, request.Table);
         var list = change.List!;
-        if ((signatures.CheckList(list) ?? change.ChangedDocuments.Select(it => signatures.CheckList(it.List)).FirstOrDefault(it => it is not null)) is { } problem)
+        var signed = change.ChangedDocuments.Select(it => it.List).Prepend(list);
+        if (signed.Select(signatures.CheckList).FirstOrDefault(it => it is not null) is { } problem)
         {
             var operators = list.Body.Horde.Length > 0 ? "crux horde operator list" : "crux operator list";
             throw PlacementFault.Refused($"The list is refused: {problem}. See '{operators}' for who may apply lists.");
@@ -71,14 +73,17 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
         var query = new StopQuery { Lists = { change.ChangedDocuments.Select(Document.BytesOf) }, DroppedServices = { change.Dropped } };
         var reply = await new ProctorQueries(node).CheckStopsAsync(query, cancellationToken);
         if (reply.Stops.Count > 0)
-            return allowsStop ? [$"This stops {StopText.Describe(reply.Stops)}"] : throw PlacementFault.WouldStop(StopText.Unchanged(reply.Stops));
+            return allowsStop
+                ? [$"This stops {StopText.Describe(reply.Stops)}"]
+                : throw PlacementFault.WouldStop(StopText.Unchanged(reply.Stops));
         if (reply.Unavailable.Length == 0 || allowsStop)
             return [];
         var outcome = reply.IsUnguarded ? "" : " If it would, proctor refuses it later, and 'crux ps' says so.";
         return [$"Proctor has not checked whether this change stops instances without a replacement, because {reply.Unavailable}.{outcome}"];
     }
 
-    private async Task<IntentReply?> TryCommitAsync(ListChange change, bool allowsStop, List<string> warnings, CancellationToken cancellationToken)
+    private async Task<IntentReply?> TryCommitAsync(
+        ListChange change, bool allowsStop, List<string> warnings, CancellationToken cancellationToken)
     {
         var outcome = await _store.CommitAsync(change.ToTransaction(allowsStop, node.Clock.Time.GetUtcNow()), cancellationToken);
         var dangling = change.After.FindDanglingNames(HordeNames.HordeOf(change.Name));

@@ -13,7 +13,8 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader) :
     private readonly ListWriter _lists = new(node, reader);
     private readonly ProctorQueries _proctor = new(node);
 
-    public override Task<IntentReply> Apply(ApplyRequest request, ServerCallContext context) => _lists.ApplyAsync(request, context.CancellationToken);
+    public override Task<IntentReply> Apply(ApplyRequest request, ServerCallContext context) =>
+        _lists.ApplyAsync(request, context.CancellationToken);
 
     public override Task<IntentReply> Update(ApplyRequest request, ServerCallContext context) => _intent.UpdateAsync(request.Document.ToByteArray(), context.CancellationToken);
 
@@ -23,7 +24,8 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader) :
 
     public override Task<IntentReply> Force(StateRequest request, ServerCallContext context) => _intent.ForceAsync(request, context.CancellationToken);
 
-    public override Task<IntentReply> Delete(NameRequest request, ServerCallContext context) => _lists.DeleteAsync(request.Name, context.CancellationToken);
+    public override Task<IntentReply> Delete(NameRequest request, ServerCallContext context) =>
+        _lists.DeleteAsync(request.Name, context.CancellationToken);
 
     public override Task<IntentReply> Restart(NameRequest request, ServerCallContext context) => _intent.RestartAsync(request.Name, context.CancellationToken);
 

@@ -35,7 +35,8 @@ internal static class ProctorFindings
         if (state.Unavailable.Length > 0)
             troubles.Add(new("proctor-unavailable", true, "Proctor does not answer, so nothing is placed or replaced.", state.Unavailable));
         if (state.SnapshotAgeMs > MaxSnapshotAge.TotalMilliseconds)
-            troubles.Add(new("proctor-stalled", true, $"Proctor on {leader} has not finished a step for {state.SnapshotAgeMs / 1_000} s.", restart));
+            troubles.Add(
+                new("proctor-stalled", true, $"Proctor on {leader} has not finished a step for {state.SnapshotAgeMs / 1_000} s.", restart));
         if (state.Hold is { } hold)
             troubles.Add(new("proctor-hold", true, $"Proctor is on hold. {hold.Reason}", "See 'crux hold'."));
         if (state.StoreProblem.Length > 0)

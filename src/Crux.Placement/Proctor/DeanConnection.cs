@@ -4,7 +4,9 @@ using Grpc.Core;
 
 namespace Crux.Placement.Proctor;
 
-/// <summary>What waits to be sent to one dean. A newer message replaces an older one of its kind, so nothing queues up behind a slow node.</summary>
+/// <summary>
+/// What waits to be sent to one dean. A newer message replaces an older one of its kind, so nothing queues up behind a slow node.
+/// </summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class DeanConnection(TimeProvider time)
 {

@@ -23,7 +23,10 @@ internal sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeC
 
     /// <summary>Serves one dean's stream until either side ends it.</summary>
     public async Task AttendAsync(
-        NodeId dean, IAsyncStreamReader<DeanReport> reports, IAsyncStreamWriter<ProctorMessage> messages, CancellationToken cancellationToken)
+        NodeId dean,
+        IAsyncStreamReader<DeanReport> reports,
+        IAsyncStreamWriter<ProctorMessage> messages,
+        CancellationToken cancellationToken)
     {
         var connection = new DeanConnection(node.Clock.Time);
         lock (_gate)

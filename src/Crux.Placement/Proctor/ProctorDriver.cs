@@ -12,7 +12,9 @@ using Crux.Store;
 
 namespace Crux.Placement.Proctor;
 
-/// <summary>Runs a <see cref="ProctorMachine"/> for one epoch: feeds it group info and reports, and sends and stores what it decides.</summary>
+/// <summary>
+/// Runs a <see cref="ProctorMachine"/> for one epoch: feeds it group info and reports, and sends and stores what it decides.
+/// </summary>
 /// <remarks>Thread-safe. Only the planning loop touches the machine; everything else reads its snapshots or posts to its inbox.</remarks>
 internal sealed class ProctorDriver
 {

@@ -51,7 +51,8 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
         return system;
     }
 
-    public Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) => ProctorFindings.ListAsync(node, cancellationToken);
+    public Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) =>
+        ProctorFindings.ListAsync(node, cancellationToken);
 
     public void AddServices(IServiceCollection services) => services.AddSingleton(this).AddSingleton(_intent).AddGrpc()
         .AddServiceOptions<ProctorPeersService>(options => options.MaxReceiveMessageSize = MaxMessageBytes);

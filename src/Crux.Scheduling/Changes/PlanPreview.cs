@@ -122,7 +122,7 @@ internal sealed class PlanPreview
         {
             var there = byIndex[slot.Index].Where(instance => instance.Node == slot.Node).ToList();
             var isJob = service!.IsJob;
-            if (there.Exists(it => isJob ? it.Assignment.Run == run?.StartedUnixMs : it.Assignment.Digest == service.Digest))
+            if (there.Exists(it => isJob ? it.Assignment.Run == run?.StartedUnixMs : IsCurrent(it, service)))
                 continue;
             var old = isJob ? null : there.FirstOrDefault() ?? byIndex[slot.Index].FirstOrDefault();
             var action = isJob && _request.Release ? "run" : old is null ? "start" : there.Count > 0 ? "replace" : "move";
@@ -140,6 +140,11 @@ internal sealed class PlanPreview
         foreach (var surplus in byIndex.ExceptBy((plan?.Slots ?? []).Select(slot => slot.Index).Concat(staying), group => group.Key))
             yield return new PlanStep { Action = "stop", Index = surplus.Key, From = NameOf(surplus.First().Node) };
     }
+
+    // Only a release counts a restart that waits: it is no effect of a changed list or of lost nodes.
+    private bool IsCurrent(PlacedInstance instance, ListedService service) =>
+        instance.Assignment.Digest == service.Digest
+        && !(_request.Release && _intent.HasRestarted(service.Name, instance.Assignment.Restart));
 
     private string NameOf(NodeId node) => _situation.Book.Nodes[node].Inventory.Name;
 }
