@@ -12,6 +12,7 @@ internal sealed class GuardedChanges(RunningFlock flock)
         await ChangeManifestAsync();
         await ChangeAttributesAsync();
         await ChangeHordeAsync();
+        await MoveExclusiveAsync();
     }
 
     private async Task ChangeListAsync()
@@ -57,6 +58,20 @@ internal sealed class GuardedChanges(RunningFlock flock)
         await WhenNapsServeAsync();
         Assert.Contains("Did you mean 'pool'", await RefuseThenAllowAsync("horde", "set", "shop", "--nodes", "pol == \"web\""));
         await flock.CruxAsync("delete", "naps", "--horde", "shop", "--wait");
+    }
+
+    // This has a replacement, so it needs no flag.
+    private async Task MoveExclusiveAsync()
+    {
+        await flock.CruxAsync("node", "assign", "node2", "role=main");
+        var list = flock.Write("naps.khan", "run nap1 where role == \"main\" {\n  exec \"/bin/sleep\" \"7210\"\n  exclusive\n}");
+        await flock.CruxAsync("apply", list, "--wait");
+        await flock.CruxAsync("node", "assign", "node3", "role=main");
+
+        await flock.CruxAsync("node", "assign", "node2", "--unset", "role");
+        await flock.UntilAsync(["ps", "nap1"], _ => flock.Pids(Nap, on: flock.Nodes[2]).Count == 1);
+        Assert.Single(flock.Pids(Nap));
+        await flock.CruxAsync("delete", "naps", "--wait");
     }
 
     // Returns the refusal.
