@@ -47,7 +47,7 @@ internal sealed class RequestDesk(ServiceQueue queue, Dependents dependents)
 
         // A fixed count needs no order. A count of nodes does, since the reconciler can't tell why it has fallen.
         var counting = dependents.Of(versions.Name).Where(name => situation.Catalog.Services.GetValueOrDefault(name)?.Effective is
-            { Statement: { On: null, CountsNodes: true } });
+        { Statement: { On: null, CountsNodes: true } });
         var order = new StopOrder { SurplusOnly = true, Services = { counting.Where(_ => verdict.Shrinks) } };
         if (verdict.Interrupts || verdict.Plan.Service.CountsNodes)
             order.Services.Add(versions.Name);
