@@ -1,4 +1,5 @@
 using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling;
 using Crux.Scheduling.Changes;
@@ -119,6 +120,59 @@ public sealed class StopGuardTests
         var reply = _flock.Check(new StopQuery { NodeId = ByteString.CopyFrom(node.Id.ToArray()), UnsetAttributes = { "arch" } });
         Assert.Equal(("nap1", node.Name, "ledger1"),
             (reply.Stops.Single().Service, reply.Stops[0].Instances.Single().Node, reply.Moves.Single().Service));
+    }
+
+    [Fact]
+    public void A_check_says_whether_the_node_has_reported_its_new_attributes()
+    {
+        var node = _flock.Nodes[0];
+        var query = new StopQuery { NodeId = ByteString.CopyFrom(node.Id.ToArray()), SetAttributes = { ["disk"] = "ssd" } };
+        _flock.Run(10);
+        Assert.True(_flock.Check(query).AwaitsReport);
+
+        node.Attributes["disk"] = "ssd";
+        _flock.Run(5);
+        Assert.False(_flock.Check(query).AwaitsReport);
+    }
+
+    [Theory]
+    [InlineData(true, "n2")]
+    [InlineData(false, "n1")]
+    public void The_order_for_a_move_stops_an_exclusive_instance_only_if_it_has_another_node(bool hasOtherNode, string where)
+    {
+        _flock.Nodes[0].Attributes["gpu"] = "";
+        _flock.Apply("run ledger1 where label(gpu) {\nexec \"/ledger\"\nexclusive\n}");
+        _flock.Run(10);
+
+        _flock.Nodes[0].Attributes.Remove("gpu");
+        if (hasOtherNode)
+            _flock.Nodes[1].Attributes["gpu"] = "";
+        _flock.Run(5);
+        _flock.Commit([StopOrderRules.Write("move", new() { Services = { "ledger1" }, SurplusOnly = true })]);
+        _flock.Run(15);
+        Assert.Equal(where, _flock.Where("ledger1"));
+        Assert.Empty(_flock.Proctor.Intent.StopOrders);
+    }
+
+    [Fact]
+    public void A_manifest_that_a_service_cannot_use_gets_a_warning()
+    {
+        _flock.SetManifest("copies=2");
+        _flock.Apply("run web1 x(manifest.copies)");
+        _flock.RunUntil("done");
+
+        _flock.SetManifest("copies=two");
+        var reply = _flock.Check(new StopQuery { Manifest = Document.BytesOf(_flock.Proctor.Intent.Manifests["web1"]) });
+        Assert.StartsWith("web1 can't use this manifest, and stays as it is: ", Assert.Single(reply.Warnings));
+    }
+
+    [Fact]
+    public void The_plan_of_a_service_that_becomes_a_job_shows_its_stops()
+    {
+        Apply("x4");
+
+        var change = _flock.Preview(new PreviewRequest { List = SimulatedFlock.Body($"once nap1 x4 {Block}") }).Services.Single();
+        Assert.Equal((4, 4), (change.Totals["stop"], change.Totals["start"]));
     }
 
     [Fact]

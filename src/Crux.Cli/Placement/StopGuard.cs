@@ -37,14 +37,17 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
         _obstacle = reply is { Unavailable.Length: > 0, IsUnguarded: false } ? reply.Unavailable : null;
         if (_stops.Count > 0 && !run.AllowsStop)
             throw new Failure(ExitCode.No, StopText.Unchanged(_stops));
+        reply.Warnings.ToList().ForEach(run.Warn);
     }
 
     /// <summary>The same for a dry run, which only warns.</summary>
     public async Task WarnAsync(StopQuery query, CancellationToken cancellationToken)
     {
         _query = query;
-        if ((await AskAsync(cancellationToken)).Stops is [_, ..] stops)
-            run.Warn($"This would stop {StopText.Describe(stops)} It needs --allow-stop.");
+        var reply = await AskAsync(cancellationToken);
+        reply.Warnings.ToList().ForEach(run.Warn);
+        if (reply.Stops.Count > 0)
+            run.Warn($"This would stop {StopText.Describe(reply.Stops)} It needs --allow-stop.");
     }
 
     /// <summary>Call it after the change. It lets proctor stop what the check has found.</summary>
@@ -55,26 +58,32 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
             run.Warn($"--allow-stop has no effect: proctor could not say what this change stops, because {_obstacle}. "
                 + "If 'crux ps' shows instances that should stop, apply their list with --allow-stop.");
         }
-        List<UnreplacedStop> ordered = [.. _stops, .. _moves];
-        if (ordered.Count == 0)
-            return;
         if (_query.OwnNode)
             await AwaitReportAsync(cancellationToken);
-        var request = new AllowStopRequest { Services = { ordered.Select(stop => stop.Service).Distinct() } };
-        // For a manifest the order must cover the whole service, because proctor checks the change again.
-        if (_query.Manifest.IsEmpty)
-            request.NodeIds.AddRange(ordered.SelectMany(stop => stop.Instances).Select(instance => instance.NodeId).Distinct());
-        await _client.Calls.AllowStopAsync(request, _client.Options(cancellationToken));
-        if (_stops.Count > 0)
-            run.Warn($"This stops {StopText.Describe(_stops)}");
+        // An order of its own, because another change may take the node away that they were to move to.
+        if (_moves.Count > 0)
+            await OrderAsync(_moves, onlyMoves: true, cancellationToken);
+        if (_stops.Count == 0)
+            return;
+        await OrderAsync(_stops, onlyMoves: false, cancellationToken);
+        run.Warn($"This stops {StopText.Describe(_stops)}");
     }
 
-    // Proctor must have the node's new attributes first, or it would find nothing to stop and drop the order.
+    // Without the node's new attributes, proctor would drop an order as done, and check the next command against the old ones.
     private async Task AwaitReportAsync(CancellationToken cancellationToken)
     {
         var watch = Stopwatch.StartNew();
-        while (watch.Elapsed < ReportLimit && await AskAsync(cancellationToken) is not { Stops: [], Moves: [] })
+        while (watch.Elapsed < ReportLimit && (await AskAsync(cancellationToken)).AwaitsReport)
             await Task.Delay(LookPeriod, cancellationToken);
+    }
+
+    private async Task OrderAsync(List<UnreplacedStop> stops, bool onlyMoves, CancellationToken cancellationToken)
+    {
+        var request = new AllowStopRequest { Services = { stops.Select(stop => stop.Service) }, OnlyMoves = onlyMoves };
+        // For a manifest the order must cover the whole service, because proctor checks the change again.
+        if (_query.Manifest.IsEmpty)
+            request.NodeIds.AddRange(stops.SelectMany(stop => stop.Instances).Select(instance => instance.NodeId).Distinct());
+        await _client.Calls.AllowStopAsync(request, _client.Options(cancellationToken));
     }
 
     private async Task<StopReply> AskAsync(CancellationToken cancellationToken)

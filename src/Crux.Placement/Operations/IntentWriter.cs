@@ -126,6 +126,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
         {
             Services = { request.Services },
             Nodes = { request.NodeIds.Select(id => NodeId.Read(id.Span).ToString()) },
+            SurplusOnly = request.OnlyMoves,
         };
         // Named after its content, so that it replaces only the same order.
         var write = StopOrderRules.Write(new Document(order.ToByteArray()).Hash, order);

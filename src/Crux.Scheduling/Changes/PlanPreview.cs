@@ -116,7 +116,12 @@ internal sealed class PlanPreview
 
     private IEnumerable<PlanStep> Steps(ListedService? service, ServicePlan? plan, List<PlacedInstance> instances, bool shrinks)
     {
-        var byIndex = instances.ToLookup(instance => instance.Assignment.Index);
+        // When a 'run' statement becomes a job, its instances stop.
+        var isRetired = instances.ToLookup(instance => service is { IsJob: true } && instance.Assignment.Run == 0);
+        foreach (var instance in isRetired[true])
+            yield return new PlanStep { Action = "stop", Index = instance.Assignment.Index, From = NameOf(instance.Node) };
+
+        var byIndex = isRetired[false].ToLookup(instance => instance.Assignment.Index);
         var run = JobCalendar.CurrentOf(_intent.Jobs.GetValueOrDefault(service?.Name ?? ""));
         foreach (var slot in plan?.Slots ?? [])
         {

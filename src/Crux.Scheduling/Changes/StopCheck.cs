@@ -18,17 +18,20 @@ internal static class StopCheck
         if (situation.Restraint == Restraint.Starting)
             return new StopReply { Unavailable = "it has just started, and waits for the nodes to report" };
         var changesNodes = query.HordeRecords.Count > 0 || query.NodeId.Length == NodeId.SizeBytes;
-        return changesNodes ? OfNodes(query, situation) : new StopReply { Stops = { OfServices(query, situation, table) } };
+        return changesNodes ? OfNodes(query, situation) : OfServices(query, situation, table);
     }
 
-    private static IEnumerable<UnreplacedStop> OfServices(StopQuery query, Situation situation, PlanningTable table)
+    private static StopReply OfServices(StopQuery query, Situation situation, PlanningTable table)
     {
         var listed = query.Lists.SelectMany(raw => situation.Intent.Bound(new Document(raw.Memory).List));
-        var changed = listed.Concat(WithManifest(Document.Of(query.Manifest), situation.Catalog)).Where(service => service.Problem is null);
+        var reading = WithManifest(Document.Of(query.Manifest), situation.Catalog).ToList();
+        var changed = listed.Concat(reading).Where(service => service.Problem is null);
         var trial = new ChangeTrial(situation, table.Copy());
         trial.Drop(query.DroppedServices);
-        return trial.Judge([.. changed.DistinctBy(service => service.Name)], pending: [])
-            .Select(verdict => verdict.Stop).OfType<UnreplacedStop>();
+        var verdicts = trial.Judge([.. changed.DistinctBy(service => service.Name)], pending: []);
+        var warnings = reading.Where(service => service.Problem is not null)
+            .Select(service => $"{service.Name} can't use this manifest, and stays as it is: {service.Problem!.TrimEnd('.')}.");
+        return new StopReply { Stops = { verdicts.Select(verdict => verdict.Stop).OfType<UnreplacedStop>() }, Warnings = { warnings } };
     }
 
     // After a revert or a refusal, a manifest applies to the version that stayed.
@@ -54,7 +57,7 @@ internal static class StopCheck
         var after = (changed with { Movable = inPlace }).PlanAll(table, services);
 
         var advice = query.HordeRecords.SelectMany(record => AdviceOn(record, hordes, table.Nodes)).ToList();
-        var reply = new StopReply();
+        var reply = new StopReply { AwaitsReport = !IsReported(query, situation.Book) };
         foreach (var name in services.Select(service => service.Name))
         {
             var instances = situation.Book.InstancesOf(name);
@@ -77,9 +80,16 @@ internal static class StopCheck
         return RuleAdvice.For(filter, [.. nodes.Select(node => node with { Attributes = hordes.Map.AttributesOf(node.Id) })]);
     }
 
+    private static bool IsReported(StopQuery query, NodeBook book) =>
+        FindNode(query, book)?.Report.Inventory.Attributes is not { } reported
+        || (!query.UnsetAttributes.Any(reported.ContainsKey) && query.SetAttributes.All(reported.Contains));
+
+    private static NodeRecord? FindNode(StopQuery query, NodeBook book) =>
+        query.NodeId.Length == NodeId.SizeBytes ? book.Nodes.GetValueOrDefault(NodeId.Read(query.NodeId.Span)) : null;
+
     private static NodeBook WithAttributes(StopQuery query, NodeBook book)
     {
-        if (query.NodeId.Length != NodeId.SizeBytes || book.Nodes.GetValueOrDefault(NodeId.Read(query.NodeId.Span)) is not { } node)
+        if (FindNode(query, book) is not { } node)
             return book;
         var report = node.Report.Clone();
         foreach (var key in query.UnsetAttributes)
