@@ -53,6 +53,8 @@ internal static class NodeAttributeCommands
     private static Task<int> ChangeAsync(CommandRun run, SetAttributesRequest request, CancellationToken token) => run.AskAsync(
         async (node, stop) =>
         {
+            // The guard may wait longer than --timeout for proctor, so a node that does not answer is found first.
+            await node.Operator.GetBootAsync(new(), node.Within(stop));
             var guard = new StopGuard(run, node);
             await guard.CheckAsync(new() { OwnNode = true, SetAttributes = { request.Set }, UnsetAttributes = { request.Unset } }, stop);
             var reply = await node.Operator.SetAttributesAsync(request, MusterLookup.Within(node, stop));

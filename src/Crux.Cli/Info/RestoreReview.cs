@@ -59,12 +59,29 @@ internal static class RestoreReview
         if (older.Count > 0)
             yield return $"The restore replaces {Names(older)}.";
 
+        if (ListChanged(backup, state, running) is [_, ..] changed)
+        {
+            yield return "These services have another statement or manifest in the backup, "
+                + $"so the restore may stop or replace their instances: {Names(changed)}.";
+        }
+
         // Without proctor it is unknown which of them have succeeded since.
         var open = state.Services.Where(service => service.Job is { Record.Succeeded: false }).Select(service => service.Name);
         if (backup.UnfinishedJobs.Except(open).ToList() is [_, ..] jobs)
             yield return $"These jobs had not succeeded at the time of the backup, so the restore runs them: {Names(jobs)}.";
         if (state.Unavailable.Length > 0 && (running.Count > 0 || backup.Services.Any()))
-            yield return "Proctor does not answer, so only this node's instances were compared. The restore may stop services on other nodes too.";
+        {
+            yield return "Proctor does not answer, so only this node's instances were compared. "
+                + "The restore may stop or replace services on any node.";
+        }
+    }
+
+    private static List<string> ListChanged(BackupContents backup, PlacementState state, List<InstanceState> running)
+    {
+        var hashes = backup.ListRequestHashes();
+        var changed = state.Services.Where(service => service is { RequestHash.Length: > 0, Job: null })
+            .Where(service => hashes.TryGetValue(service.Name, out var hash) && hash != service.RequestHash);
+        return [.. changed.Select(service => service.Name).Intersect(running.Select(instance => instance.Name))];
     }
 
     private static string Names(List<string> names) =>

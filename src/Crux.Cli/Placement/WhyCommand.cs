@@ -42,9 +42,11 @@ internal static class WhyCommand
         // They are not among the ready ones, although they may serve.
         var strays = state.Instances.Count(instance => instance.OutOfPlace.Length > 0);
         var outOfPlace = strays > 0 ? $"; {strays} more running out of place" : "";
+        var waiting = state.Instances.Count(instance => instance is { Outdated: true, OutOfPlace: "", State: InstanceStates.Serving });
+        var outdated = waiting > 0 ? $"; {waiting} more serving until replaced" : "";
         terminal.Out.WriteLine(service is { Job: not null, Wanted: 0 }
             ? $"It is a job, and needs no instance now. See 'crux jobs {service.Name}'.\n"
-            : $"{service.Ready} of {service.Wanted} {(service.Job is null ? "serving" : "finished")}{unplaced}{outOfPlace}.\n");
+            : $"{service.Ready} of {service.Wanted} {(service.Job is null ? "serving" : "finished")}{unplaced}{outOfPlace}{outdated}.\n");
         var left = (int)state.Nodes;
         var table = new TextTable("REMOVED", "LEFT", "RULE");
         table.Add("", $"{left}", "all nodes");

@@ -78,6 +78,9 @@ internal sealed record ListedService
     /// <summary>Changes when running processes must get new files; empty unless the statement has <c>on change signal</c> or <c>ignore</c>.</summary>
     public string FilesDigest => _spec.FilesDigest;
 
+    /// <summary>Identifies the statement and the manifest that this version comes from.</summary>
+    public string RequestHash => Sources.List?.Hash + Sources.Manifest?.Hash;
+
     public bool IsJob => _spec.Job;
 
     /// <summary>The checksums that a node needs to start it.</summary>

@@ -19,6 +19,11 @@ public sealed class BackupContents(Backup backup)
         .Where(job => _intent.Jobs.GetValueOrDefault(job.Name) is not ({ Succeeded: true } or { Runs: [{ Failure.Length: > 0 }, ..] }))
         .Select(service => service.Name);
 
+    /// <summary>By service, a hash that changes with its statement, and with its manifest if it reads that.</summary>
+    public Dictionary<string, string> ListRequestHashes() => _intent.Lists.Values.SelectMany(_intent.Bound)
+        .DistinctBy(service => service.Name)
+        .ToDictionary(service => service.Name, service => service.RequestHash);
+
     /// <summary>The instance that a service would run, such as <c>web1_3</c>; null if the backup does not say.</summary>
     public string? InstanceOf(string service) => _intent.Rollouts.GetValueOrDefault(service)?.Record switch
     {

@@ -102,6 +102,7 @@ internal static class StateView
             WaitsFor = outcome.WaitsFor,
             Refusal = outcome.Refusal,
             NeedsSignature = outcome.NeedsSignature,
+            RequestHash = outcome.Versions.Requested.RequestHash,
             EnvoyValues = { intent.Envoys.GetValueOrDefault(service.Name)?.Values ?? [] },
             Job = outcome.Job,
             RefusedChange = record?.Refusal ?? "",

@@ -72,7 +72,9 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
         IsNew(instance) && !Intent.HasRestarted(Service.Name, instance.Assignment.Restart);
 
     /// <summary>What a new instance must wait for; null if nothing. It claims the instance's volumes.</summary>
-    public string? FindObstacle(Slot slot) => Unmet ?? (Refusals.TryGetValue(slot.Node, out var reason) ? $"a node that refused it: {reason}" : Volumes.Claim(slot, Service));
+    public string? FindObstacle(Slot slot) => Unmet ?? (Refusals.TryGetValue(slot.Node, out var reason)
+        ? $"{Nodes[slot.Node].Inventory.Name}, which refused it: {reason}"
+        : Volumes.Claim(slot, Service));
 
     /// <summary>Why a new instance might not start on a node after an old one has stopped; null if the node is ready.</summary>
     public string? FindUnready(NodeId node)

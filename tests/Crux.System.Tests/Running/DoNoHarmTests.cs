@@ -78,6 +78,7 @@ public sealed class DoNoHarmTests
         await flock.CruxAsync("apply", flock.Write("jobs.khan", "once migrate1 after late1 { exec \"/bin/echo\" \"migrated\" }"));
         // No node can take this one, with or without a hold.
         await flock.CruxAsync("apply", flock.Write("idle.khan", "run idle1 where label(absent) { exec \"/bin/true\" }"));
+        await flock.CruxAsync("apply", flock.Write("grown.khan", "run grown1 x1 { exec \"/bin/sleep\" \"7203\" }"), "--wait");
         await flock.CruxAsync("info", "backup", backup);
         var late = flock.Write("late.khan", "run late1 x2 { exec \"/bin/sleep\" \"7202\" }");
         await flock.CruxAsync("apply", late, "--wait");
@@ -114,9 +115,11 @@ public sealed class DoNoHarmTests
 
     private static async Task RestoreWithoutHoldAsync(RunningFlock flock, string backup)
     {
+        await flock.CruxAsync("apply", flock.Write("grown.khan", "run grown1 x3 { exec \"/bin/sleep\" \"7203\" }"), "--wait");
         var restore = flock.StartCrux("info", "restore", backup, "--force");
         Assert.True(await restore.WaitForExitAsync(RunningFlock.Limit, Cancel) == 0, restore.Story);
         Assert.Matches(@"stops\s+them:\s+late1\.", restore.Error);
+        Assert.Matches(@"their\s+instances:\s+grown1\.", restore.Error);
         await flock.WhenRunningAsync(Late, 0);
     }
 
