@@ -1,3 +1,4 @@
+using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Placement.Tests.Simulation;
@@ -176,6 +177,76 @@ public sealed class StopGuardTests
     }
 
     [Fact]
+    public void The_flag_covers_only_the_changed_services_and_for_an_unchanged_list_names_what_it_stops()
+    {
+        const string Database = "run db1 x100% apart node {\nexec \"/db\"\nvolume data\n}\n";
+        _flock.Apply($"{Database}run nap1 x2 {Block}");
+        _flock.Run(15);
+        _flock.Running("db1").Single(it => it.Status.Index == 0).Node.PowerOff();
+        _flock.Run(90);
+        var pids = _flock.Pids("db1");
+
+        var mistyped = $"{Database}run nap1 x2 where label(absent) {Block}";
+        _flock.Apply(mistyped, allowsStop: true);
+        _flock.Run(15);
+        Assert.Empty(_flock.Running("nap1"));
+        Assert.Equal(pids, _flock.Pids("db1"));
+
+        var named = _flock.Check(new StopQuery { CoveredServices = { "db1", "nap1" } }).Stops.Single();
+        Assert.Equal(("db1", 3), (named.Service, named.Instances.Single().Index));
+        _flock.Apply(mistyped, allowsStop: true);
+        _flock.Run(15);
+        Assert.Equal([1, 2], _flock.Running("db1").Select(it => it.Status.Index).Order());
+    }
+
+    [Fact]
+    public void A_drain_keeps_an_instance_with_a_volume_whose_index_the_percentage_has_lost()
+    {
+        _flock.Apply("run db1 x100% apart node {\nexec \"/db\"\nvolume data\n}");
+        _flock.Run(15);
+        var pids = _flock.Pids("db1");
+
+        _flock.Write(IntentKeys.Drains + _flock.Running("db1").Single(it => it.Status.Index == 3).Node.Id, []);
+        _flock.Run(30);
+        Assert.Equal(4, pids.Count);
+        Assert.Equal(pids, _flock.Pids("db1"));
+    }
+
+    [Fact]
+    public void The_preview_of_a_release_has_the_stops_that_the_flag_ordered_during_the_hold()
+    {
+        const string Side = "run side1 on nodes(nap1) { exec \"/side\" }\n";
+        _flock.Apply($"{Side}run nap1 x4 apart node {Block}");
+        _flock.Run(15);
+        BeginHold(_flock.Nodes.Skip(2));
+
+        _flock.Apply($"{Side}run nap1 x4 where label(absent) apart node {Block}", allowsStop: true);
+        _flock.Run(10);
+        var stops = _flock.Preview(new PreviewRequest { Release = true }).Services.Select(it => $"{it.Name} {it.Totals["stop"]}");
+        Assert.Equal(["nap1 2", "side1 2"], stops);
+        Assert.Equal(4, _flock.Serving("nap1") + _flock.Serving("side1"));
+
+        _flock.ReleaseHold();
+        _flock.Run(15);
+        Assert.Equal(0, _flock.Serving("nap1") + _flock.Serving("side1"));
+    }
+
+    [Fact]
+    public void A_count_that_is_lowered_during_a_hold_leaves_that_many_serving()
+    {
+        Apply("x4 apart node");
+        BeginHold(_flock.Running("nap1").Where(it => it.Status.Index is 1 or 2).Select(it => it.Node));
+        var pids = _flock.Pids("nap1");
+
+        Apply("x2 apart node");
+        Assert.Equal(pids, _flock.Pids("nap1"));
+
+        _flock.ReleaseHold();
+        _flock.Run(15);
+        Assert.Equal([0, 1], _flock.Running("nap1").Select(it => it.Status.Index).Order());
+    }
+
+    [Fact]
     public void A_changed_rule_moves_an_exclusive_instance()
     {
         foreach (var node in new[] { "n2", "n3" })
@@ -184,6 +255,13 @@ public sealed class StopGuardTests
             _flock.Run(10);
             Assert.Equal(node, _flock.Where("ledger1"));
         }
+    }
+
+    private void BeginHold(IEnumerable<SimulatedNode> lost)
+    {
+        lost.ToList().ForEach(node => node.PowerOff());
+        _flock.Run(30);
+        Assert.NotNull(_flock.State.Hold);
     }
 
     private void Apply(string placement, bool allowsStop = false)

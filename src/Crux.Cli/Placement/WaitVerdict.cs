@@ -35,7 +35,10 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
         var instances = state.Instances.Where(instance => instance.List != InstanceStates.LocalList).ToList();
         var (ready, wanted, old) = (services.Sum(service => service.Ready), services.Sum(service => service.Wanted), instances.Count(instance => instance.Outdated));
         var open = jobs.FindAll(job => !job.Job.Record.Succeeded);
-        var progress = $"{ready} of {wanted} serving{(jobs.Count > 0 ? $", {jobs.Count - open.Count} of {PlacementText.Count(jobs.Count, "job")} finished" : "")}{(old > 0 ? $", {old} to stop" : "")}";
+        var finished = jobs.Count > 0 ? $", {jobs.Count - open.Count} of {PlacementText.Count(jobs.Count, "job")} finished" : "";
+        var oldServing = instances.Count(instance => instance is { Outdated: true, State: InstanceStates.Serving });
+        var stopping = old == 0 ? "" : oldServing == 0 ? $", {old} to stop" : $", {old} to stop ({oldServing} still serving)";
+        var progress = $"{ready} of {wanted} serving{finished}{stopping}";
         var verdict = new WaitVerdict(ready == wanted && old + open.Count == 0, progress) { HasOwnDeadline = open.Exists(job => instances.Exists(it => it.Name == job.Name)) };
         if (open.Find(job => job.Job.Record.Runs is [{ Failure.Length: > 0 }, ..]) is { } failed)
             return verdict with { Problem = JobCommands.FailureOf(failed.Name, failed.Job.Record.Runs[0]) };

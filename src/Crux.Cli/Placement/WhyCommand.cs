@@ -19,7 +19,7 @@ internal static class WhyCommand
             var state = await client.GetStateAsync(new StateRequest { Service = wanted }, stop);
             if (state.Unavailable.Length > 0)
                 throw new Failure(ExitCode.Refused, state.Unavailable);
-            var service = state.Services.FirstOrDefault() ?? throw new Failure(ExitCode.No, $"No applied list runs '{wanted}'. 'crux lists' shows what they run.");
+            var service = state.Services.FirstOrDefault() ?? throw new Failure(ExitCode.No, DescribeUnlisted(wanted, state));
             run.Answer(
                 () => new ExplanationJson(
                     service.Name, service.List, service.Instance, service.Statement, service.Wanted, service.Ready, service.Unplaced, state.Nodes, RuleEffectJson.Of(service.Rules),
@@ -34,6 +34,10 @@ internal static class WhyCommand
         }));
         return command;
     }
+
+    private static string DescribeUnlisted(string name, PlacementState state) => state is { Hold: not null, Instances.Count: > 0 }
+        ? $"No applied list runs '{name}'. Its instances keep running during the hold; 'crux hold' shows what a release would stop."
+        : $"No applied list runs '{name}'. 'crux lists' shows what they run.";
 
     private static void Write(Terminal terminal, PlacementState state, ServiceState service)
     {

@@ -1,4 +1,5 @@
 using Crux.Intent.Lists;
+using Crux.Khan.Model;
 using Crux.Store;
 using Google.Protobuf;
 
@@ -60,7 +61,7 @@ internal sealed class ListChange
         _old is not null && _old.Body.Equals(List?.Body) && signatures.CheckList(_old) is null
         && _old.Services.All(service => RunsAsListed(_before, _old, service.Name));
 
-    /// <param name="allowsStop">Whether the list's instances may stop without a replacement.</param>
+    /// <param name="allowsStop">Whether instances of the covered services may stop without a replacement.</param>
     public InfoTransaction ToTransaction(bool allowsStop, DateTimeOffset now)
     {
         List<InfoWrite> writes = [new(IntentKeys.Lists + Name, List?.Document?.Raw.ToArray()), new(IntentKeys.ListsLock, [])];
@@ -78,8 +79,27 @@ internal sealed class ListChange
         return new([new(IntentKeys.ListsLock, _before.ListsLock)], [.. writes, .. cleanups.Take(MaxCleanups)]);
     }
 
-    /// <summary>The write that lets proctor stop the list's instances that are out of place.</summary>
-    public InfoWrite AllowStops() => new(OrderKey, new StopOrder { Version = StopOrderRules.Version, List = Name }.ToByteArray());
+    /// <summary>The services that <c>--allow-stop</c> covers: those that change, or all if none changes or is dropped.</summary>
+    public List<string> ListCovered()
+    {
+        var services = List?.Services ?? [];
+        var documents = ChangedDocuments.ToHashSet();
+        var earlier = (_old?.Services ?? []).ToDictionary(service => service.Name);
+        var changed = services
+            .Where(service => documents.Contains(service.Sources.List!) && MayDiffer(service, earlier.GetValueOrDefault(service.Name)))
+            .ToList();
+        var coversAll = changed.Count == 0 && !Dropped.Any();
+        return [.. (coversAll ? services : changed).Select(service => service.Name)];
+    }
+
+    /// <summary>The write that lets proctor stop the covered services' instances that are out of place.</summary>
+    public InfoWrite AllowStops() =>
+        new(OrderKey, new StopOrder { Version = StopOrderRules.Version, Services = { ListCovered() } }.ToByteArray());
+
+    // In a list without a table, all services share one document. A named set may have changed outside the statement.
+    private bool MayDiffer(ListedService service, ListedService? old) =>
+        old is null || old.Digest != service.Digest || !old.Lines.SequenceEqual(service.Lines)
+        || service.Statement.Sets().OfType<NodeSet.Named>().Any() || !RunsAsListed(_before, _old!, service.Name);
 
     private static IEnumerable<Document> DocumentsOf(AppliedList? list) => (list?.Services ?? []).Select(service => service.Sources.List!);
 

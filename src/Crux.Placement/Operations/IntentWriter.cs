@@ -112,7 +112,10 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
             ? await WriteAsync(IntentKeys.Drains + id, request.Undo ? null : Encoding.UTF8.GetBytes(node.View.Current.Find(id)?.Name ?? request.NodeName), cancellationToken)
             : new IntentReply();
         if (!request.Undo && VolumesOn(id, intent) is { Count: > 0 } volumes)
-            reply.Warnings.Add($"These volumes stay on the node, so their instances can't move: {string.Join(", ", volumes)}. See 'crux volume ls'.");
+        {
+            reply.Warnings.Add($"These volumes stay on the node, so their instances can't move: {string.Join(", ", volumes)}. "
+                + "Those of a statement with 'on' stop, and the others keep running. See 'crux volume ls'.");
+        }
         return reply;
     }
 

@@ -58,6 +58,8 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
         if (change.ChangesNothing(signatures))
         {
             // The flag is a request by itself: it stops what is out of place already.
+            if (request.AllowStop)
+                warnings.AddRange(await CheckStopsAsync(change, allowsStop: true, cancellationToken));
             var revision = request.AllowStop ? (await _store.CommitAsync(new([], [change.AllowStops()]), cancellationToken)).Revision : 0;
             var dangling = intent.FindDanglingNames(list.Body.Horde);
             return new IntentReply { Revision = Math.Max(revision, intent.Lists[list.Name].Revision), Warnings = { warnings, dangling } };
@@ -71,6 +73,8 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
     private async Task<IEnumerable<string>> CheckStopsAsync(ListChange change, bool allowsStop, CancellationToken cancellationToken)
     {
         var query = new StopQuery { Lists = { change.ChangedDocuments.Select(Document.BytesOf) }, DroppedServices = { change.Dropped } };
+        if (allowsStop)
+            query.CoveredServices.AddRange(change.ListCovered());
         var reply = await new ProctorQueries(node).CheckStopsAsync(query, cancellationToken);
         if (reply.Stops.Count > 0)
             return allowsStop

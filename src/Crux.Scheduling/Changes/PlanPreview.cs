@@ -56,6 +56,8 @@ internal sealed class PlanPreview
         trial.Drop(_before.Keys.Except(_after.Keys).Concat(unlisted));
         var verdicts = trial.Judge([.. _after.Values.Where(service => service.List == _list?.Name)], pending: []);
         var plans = _situation.PlanAll(table, _after.Values.Where(service => service.List != _list?.Name));
+        if (_request.Release)
+            plans = PlanAfterStops(plans, table);
         foreach (var verdict in verdicts)
             plans[verdict.Service.Name] = verdict.Plan;
 
@@ -75,6 +77,21 @@ internal sealed class PlanPreview
             AddChange(reply, name, plans.GetValueOrDefault(name), table, shrinking.Contains(name));
         return reply;
     }
+
+    // Services with 'on nodes(x)' follow the instances of x that stop, so each round may find more of them.
+    private Dictionary<string, ServicePlan> PlanAfterStops(Dictionary<string, ServicePlan> plans, PlanningTable table)
+    {
+        var stopped = new HashSet<Slot>();
+        while (ListStops(plans).Except(stopped).ToList() is [_, ..] further)
+        {
+            stopped.UnionWith(further);
+            plans = (_situation with { Stopped = stopped }).PlanAll(table, _after.Values);
+        }
+        return plans;
+    }
+
+    private IEnumerable<Slot> ListStops(Dictionary<string, ServicePlan> plans) =>
+        plans.SelectMany(plan => plan.Value.Misplaced.Where(it => !Stays(it, _after[plan.Key])).Select(it => it.Slot));
 
     private IEnumerable<string> WarningsOf(ChangeVerdict verdict, PlanningTable table)
     {
@@ -140,11 +157,16 @@ internal sealed class PlanPreview
             };
         }
 
-        // What only the nodes have put out of place stays, unless its own node is lost.
-        var staying = shrinks ? [] : plan?.Misplaced.Where(it => it.Kind != MisplacementKind.LeftBehind).Select(it => it.Slot.Index) ?? [];
+        var staying = shrinks ? [] : plan?.Misplaced.Where(it => Stays(it, service!)).Select(it => it.Slot.Index) ?? [];
         foreach (var surplus in byIndex.ExceptBy((plan?.Slots ?? []).Select(slot => slot.Index).Concat(staying), group => group.Key))
             yield return new PlanStep { Action = "stop", Index = surplus.Key, From = NameOf(surplus.First().Node) };
     }
+
+    // What only the nodes have put out of place stays, unless its own node is lost or an order that waits covers it.
+    private bool Stays(Misplacement misplacement, ListedService service) =>
+        misplacement.Kind != MisplacementKind.LeftBehind
+        && !_intent.StopOrders.Values.Any(order => order.Covers(service) && order.Covers(misplacement.Slot.Node)
+            && (!order.SurplusOnly || misplacement.Kind == MisplacementKind.BeyondCount));
 
     // Only a release counts a restart that waits: it is no effect of a changed list or of lost nodes.
     private bool IsCurrent(PlacedInstance instance, ListedService service) =>

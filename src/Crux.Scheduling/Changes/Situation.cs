@@ -26,6 +26,9 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
     /// <summary>For trying a change: the services whose exclusive instance the operator's request may move.</summary>
     public IReadOnlySet<string>? Movable { get; init; }
 
+    /// <summary>For a preview: instances that count as stopped already.</summary>
+    public IReadOnlySet<Slot>? Stopped { get; init; }
+
     public IntentSnapshot Intent => Catalog.Intent;
 
     /// <summary>The services that a list, a node or a binding knows of.</summary>
@@ -59,7 +62,8 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
 
     public VolumeBook VolumesOf(string service) => new(service, Intent, Book, Absent);
 
-    public ServiceInput InputFor(ListedService service) => InputFor(service, Book.InstancesOf(service.Name), VolumesOf(service.Name));
+    public ServiceInput InputFor(ListedService service) =>
+        InputFor(service, Book.InstancesOf(service.Name).FindAll(it => Stopped?.Contains(it.Slot) != true), VolumesOf(service.Name));
 
     /// <param name="instances">The newest first.</param>
     public ServiceInput InputFor(ListedService service, IReadOnlyList<PlacedInstance> instances, VolumeBook volumes)

@@ -25,13 +25,29 @@ internal static class StopCheck
     {
         var listed = query.Lists.SelectMany(raw => situation.Intent.Bound(new Document(raw.Memory).List));
         var reading = WithManifest(Document.Of(query.Manifest), situation.Catalog).ToList();
-        var changed = listed.Concat(reading).Where(service => service.Problem is null);
+        var changed = listed.Concat(reading).Where(service => service.Problem is null).ToList();
+        if (query.CoveredServices.Count > 0)
+            return new StopReply { Stops = { OfCovered(query, changed, situation, table.Copy()) } };
+
         var trial = new ChangeTrial(situation, table.Copy());
         trial.Drop(query.DroppedServices);
         var verdicts = trial.Judge([.. changed.DistinctBy(service => service.Name)], pending: []);
         var warnings = reading.Where(service => service.Problem is not null)
             .Select(service => $"{service.Name} can't use this manifest, and stays as it is: {service.Problem!.TrimEnd('.')}.");
         return new StopReply { Stops = { verdicts.Select(verdict => verdict.Stop).OfType<UnreplacedStop>() }, Warnings = { warnings } };
+    }
+
+    private static IEnumerable<UnreplacedStop> OfCovered(
+        StopQuery query, List<ListedService> changed, Situation situation, PlanningTable table)
+    {
+        var covered = query.CoveredServices.ToHashSet();
+        var services = changed.UnionBy(situation.Catalog.Effective, service => service.Name)
+            .Where(service => covered.Contains(service.Name) && !service.IsJob);
+        new ChangeTrial(situation, table).Drop(query.DroppedServices);
+        return (situation with { Movable = covered }).PlanAll(table, services)
+            .OrderBy(plan => plan.Key, StringComparer.Ordinal)
+            .Select(plan => UnreplacedStops.Describe(plan.Value.Misplaced, situation.Book.InstancesOf(plan.Key), table))
+            .OfType<UnreplacedStop>();
     }
 
     // After a revert or a refusal, a manifest applies to the version that stayed.

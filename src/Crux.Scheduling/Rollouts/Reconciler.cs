@@ -20,6 +20,9 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
     // An instance that was refused and has no other node is as unavailable as one that is starting.
     private int _unavailable = wave is null ? Math.Min(facts.Plan.Unplaced, facts.Refusals.Count) : 0;
 
+    /// <summary>Indexes that a hold leaves empty. As many instances beyond a lowered count keep serving for them.</summary>
+    private int _gaps = facts.IsHeld ? facts.Plan.Slots.Count(slot => !facts.At(slot.Index).Any(instance => instance.IsUp)) : 0;
+
     protected override ServiceFacts Facts => facts;
 
     public void Run()
@@ -48,6 +51,12 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
     private void RetireUnplanned(int index, Misplacement? misplacement)
     {
         var best = facts.At(index).Where(it => !facts.Volumes.IsOnOrphan(it)).MinBy(it => (it.Stage, !it.IsServing));
+        if (_gaps > 0 && misplacement is null && best is { IsServing: true, Assignment.Volumes.Count: 0 })
+        {
+            _gaps--;
+            Retire(facts.At(index), instance => instance == best);
+            return;
+        }
         var kept = misplacement is not null && best is not null && !StopRules.Permits(facts, misplacement, best) ? best : null;
         var isHeld = kept is null && facts.Envoy?.PermitsStop(index) == false;
         Retire(facts.At(index), instance => isHeld || instance == kept);

@@ -29,7 +29,9 @@ internal static class StopRules
         var follows = misplacement.Kind == MisplacementKind.LeftBehind
             && facts.Plan.Service.PlacedAfter().All(name => facts.IsListed(name) || instance.Assignment.Follows.Contains(name));
         var isReverted = facts.Versions.Record?.IsBackwards == true && !facts.IsNew(instance);
-        return follows || facts.IsDraining(instance.Node) || isReverted || IsReplaced(facts, misplacement, instance);
+        // A drain leaves an instance with a volume running, also when a percentage has no index for it.
+        var isDrained = facts.IsDraining(instance.Node) && (facts.Plan.Service.On is not null || instance.Assignment.Volumes.Count == 0);
+        return follows || isDrained || isReverted || IsReplaced(facts, misplacement, instance);
     }
 
     // An update or a restart has asked for new instances, and all that the count asks for serve.
