@@ -135,9 +135,11 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
     private bool CanOverlap(PlacedInstance old, Slot replacement) =>
         (wave is null ? IsWorthKeeping(old) : !IsSpare(old)) && !Conflicts(old, replacement);
 
-    // One that nobody has asked to replace may have begun to serve since its last report.
+    // One whose node is away may still serve. One that nobody has asked to replace may have begun to serve since its last report.
     private bool IsWorthKeeping(PlacedInstance old) =>
-        old.IsServing || (old is { IsUp: true, Report: not { Status.Stale: true } } && facts.IsCurrent(old) && !facts.IsDraining(old.Node));
+        old.IsServing
+        || old.State == InstanceStates.Unknown
+        || (old is { IsUp: true, Report: not { Status.Stale: true } } && facts.IsCurrent(old) && !facts.IsDraining(old.Node));
 
     private bool Conflicts(PlacedInstance old, Slot replacement) => old.Assignment.Exclusive || Plan.Service.Program.IsExclusive || (old.Assignment.Volumes.Count > 0 && Plan.Service.Program.Volumes.Count > 0)
         || (old.Node == replacement.Node && Plan.Service.Program.FixedPorts.Any(old.Assignment.FixedPorts.Contains));

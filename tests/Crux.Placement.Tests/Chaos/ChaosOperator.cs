@@ -24,6 +24,7 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
 
     /// <summary>What has happened since all was last in order.</summary>
     private bool _isLowered, _isStoreReplaced;
+    private bool _hasGap, _wasPartMistyped;
 
     public bool HaveAttributesFlickered { get; set; }
 
@@ -103,14 +104,19 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
     }
 
     /// <summary>Call it when all is in order.</summary>
-    public void Rest() => _isLowered = _isStoreReplaced = HaveAttributesFlickered = false;
+    public void Rest()
+    {
+        _isLowered = _isStoreReplaced = _wasPartMistyped = HaveAttributesFlickered = false;
+        var parts = world.Nodes.SelectMany(node => node.Running).Where(it => ServiceNames.ApiOf(it.Instance) == "part1").ToList();
+        _hasGap = parts.Exists(it => it.Index >= parts.Count);
+    }
 
     // What an operator does about the warnings of 'crux ps'.
     private void Heed(PlacementState state)
     {
         var undone = state.Services.Where(it => it.RefusedChange.Length > 0 || it.Rollout?.Summary.Phase == RolloutPhase.Reverted).ToList();
-        // Proctor can't tell a lowered percentage from a change of the nodes in these two cases, and keeps the surplus.
-        var mayHaveSurplus = _isStoreReplaced || (_isLowered && HaveAttributesFlickered);
+        // Proctor can't tell a lowered percentage from a change of the nodes in these cases, and keeps the surplus.
+        var mayHaveSurplus = _isStoreReplaced || _hasGap || (_isLowered && (HaveAttributesFlickered || _wasPartMistyped));
         var hasSurplus = mayHaveSurplus && state.Instances.Any(it => it is { Name: "part1", OutOfPlace.Length: > 0 });
         if (undone.Count == 0 && !hasSurplus)
             return;
@@ -154,6 +160,7 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
         if (wishes.Crashing is "web1" or "part1" && (wishes.Web, wishes.Percent) != (Wishes.Web, Wishes.Percent))
             oracle.Request(wishes.Crashing);
         Wishes = wishes;
+        _wasPartMistyped |= wishes.Mistyped == "part1";
         _mustApplyAgain |= wishes != wishes.Corrected;
         return true;
     }
@@ -199,7 +206,7 @@ internal sealed class ChaosOperator(ChaosWorld world, HarmOracle oracle, Random 
 
     private void Mistype(string service, bool allowsStop)
     {
-        // The flag covers the whole list, and so whatever is out of place at that moment.
+        // The flag covers the whole list if no statement changes, and so whatever is out of place at that moment.
         if (TryApply(Wishes with { Mistyped = service }, allowsStop) && allowsStop)
             oracle.Request((_, _, _) => true);
     }

@@ -27,6 +27,17 @@ public sealed class ChaosTests
         Assert.NotEqual(0, stops);
     }
 
+    [Theory]
+    [InlineData(832)]
+    [InlineData(879)]
+    public void An_instance_whose_node_is_briefly_away_serves_until_its_replacement_does(int seed)
+    {
+        var run = new ChaosRun(seed);
+        run.Play();
+
+        Assert.NotEqual(0, run.Stops);
+    }
+
     [Fact]
     public void A_seed_repeats_exactly()
     {
