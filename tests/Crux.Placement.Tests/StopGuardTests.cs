@@ -247,6 +247,24 @@ public sealed class StopGuardTests
     }
 
     [Fact]
+    public void A_change_of_a_node_or_a_manifest_also_names_the_instances_that_are_out_of_place_already()
+    {
+        _flock.Nodes.ForEach(node => node.Attributes["gpu"] = "");
+        _flock.SetManifest("racks=r0,r1");
+        _flock.Apply("run web1 x4 where label(gpu) where rack in manifest.racks apart node");
+        _flock.RunUntil("done");
+        _flock.Nodes[0].Attributes.Remove("gpu");
+        _flock.Run(10);
+
+        var ofNode = new StopQuery { NodeId = ByteString.CopyFrom(_flock.Nodes[1].Id.ToArray()), UnsetAttributes = { "gpu" } };
+        Assert.Equal(["n1", "n2"], _flock.Check(ofNode).Stops.Single().Instances.Select(it => it.Node).Order());
+
+        _flock.SetManifest("racks=r1");
+        var ofManifest = new StopQuery { Manifest = Document.BytesOf(_flock.Proctor.Intent.Manifests["web1"]) };
+        Assert.Equal(["n1", "n2", "n4"], _flock.Check(ofManifest).Stops.Single().Instances.Select(it => it.Node).Order());
+    }
+
+    [Fact]
     public void A_changed_rule_moves_an_exclusive_instance()
     {
         foreach (var node in new[] { "n2", "n3" })

@@ -34,7 +34,16 @@ internal static class StopCheck
         var verdicts = trial.Judge([.. changed.DistinctBy(service => service.Name)], pending: []);
         var warnings = reading.Where(service => service.Problem is not null)
             .Select(service => $"{service.Name} can't use this manifest, and stays as it is: {service.Problem!.TrimEnd('.')}.");
-        return new StopReply { Stops = { verdicts.Select(verdict => verdict.Stop).OfType<UnreplacedStop>() }, Warnings = { warnings } };
+        var stops = verdicts.Where(verdict => verdict.Stop is not null)
+            .Select(verdict => WithEarlier(verdict.Stop!, verdict.Plan, situation, table));
+        return new StopReply { Stops = { stops }, Warnings = { warnings } };
+    }
+
+    // The order of --allow-stop also stops the service's instances that were out of place before, so they must be named too.
+    private static UnreplacedStop WithEarlier(UnreplacedStop stop, ServicePlan plan, Situation situation, PlanningTable table)
+    {
+        var all = UnreplacedStops.Describe(plan.Misplaced, situation.Book.InstancesOf(stop.Service), table) ?? stop;
+        return new UnreplacedStop { Service = stop.Service, Instances = { all.Instances }, Rules = { all.Rules }, Advice = { stop.Advice } };
     }
 
     private static IEnumerable<UnreplacedStop> OfCovered(
@@ -83,7 +92,7 @@ internal static class StopCheck
             if (misplaced.Count == 0 || UnreplacedStops.Describe(misplaced, instances, table) is not { } stop)
                 continue;
             stop.Advice.AddRange(advice.Concat(RuleAdvice.For(after[name].Service, table.Nodes, situation.Catalog.Services.Keys)));
-            reply.Stops.Add(stop);
+            reply.Stops.Add(WithEarlier(stop, after[name], situation, table));
         }
         return reply;
     }
