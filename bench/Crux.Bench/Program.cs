@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Crux.Bench;
+using Crux.Bench.Datacenter;
 using Crux.Bench.Etcd;
 using Crux.Bench.Files;
 using Crux.Bench.Placement;
@@ -48,6 +49,7 @@ Bench[] benches =
     StoreContest.Bench,
     PasticheBench.Bench,
     BegatContest.Bench,
+    DatacenterBench.Bench, DatacenterBench.WithEtcd,
 ];
 // A run of all benches gets the rows of 'changes' with those of 'placement'.
 var chosen = benches.Where(bench => args.Length == 0 ? bench != ChangeCost.Bench : args.Contains(bench.Name)).ToArray();

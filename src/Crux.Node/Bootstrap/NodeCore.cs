@@ -21,6 +21,9 @@ internal sealed record NodeCore(NodeIdentity Identity, NodeDoors Doors, FlockDri
     /// <summary>The version of this build.</summary>
     public static string DaemonVersion => RunningBuild.Version;
 
+    /// <summary>The members, as every other part of the node sees them.</summary>
+    public IMembership Members { get; init; } = Flock;
+
     /// <summary>What the flock has told since <see cref="Memory"/> was read.</summary>
     public NewsQueues News { get; } = new(Flock);
 

@@ -46,15 +46,16 @@ internal sealed class NodeParts : IAsyncDisposable
     {
         (_core, Events) = (core, events);
         var (identity, doors, flock, memory) = core;
-        _desk = new FlockOrderDesk(flock) { OtherNetworks = core.OtherNetworks };
+        var view = core.Members;
+        _desk = new FlockOrderDesk(flock, view) { OtherNetworks = core.OtherNetworks };
         _operators = new OperatorBoard(memory.OperatorKey);
         foreach (var order in memory.Orders)
             Learn(order);
         var operators = new OperatorConnections(_operators, loggers);
-        var tls = new PeerTls(identity, flock, _operators);
-        _connections = new PeerConnections(flock);
+        var tls = new PeerTls(identity, view, _operators);
+        _connections = new PeerConnections(view);
         _channels = new PeerChannels(tls, flock.Address, Seek, network);
-        var door = new PeerDoor(flock, hosts => flock.SeekAsync(hosts));
+        var door = new PeerDoor(view, hosts => view.SeekAsync(hosts, everybody: false));
         var facts = new NodeFacts
         {
             Id = identity.Id,
@@ -65,22 +66,22 @@ internal sealed class NodeParts : IAsyncDisposable
             Group = options.Flock,
             Version = NodeCore.DaemonVersion,
         };
-        Heartbeater = new HeartbeaterDriver(flock, options.FlockId, new HealthOptions(), clock, loggers);
-        Reeve = new ReeveDriver(flock, Heartbeater, _channels, new ReeveOptions(), clock, loggers);
-        Healthminder = new HealthminderDriver(flock, _channels, new HealthHistoryOptions(), memory.History, clock, loggers);
-        Steward = new StewardDriver(flock, Reeve, Healthminder, options.Steward, clock, loggers) { Isolated = () => Unheeded(flock.StepDownAsync()) };
+        Heartbeater = new HeartbeaterDriver(view, options.FlockId, new HealthOptions(), clock, loggers);
+        Reeve = new ReeveDriver(view, Heartbeater, _channels, new ReeveOptions(), clock, loggers);
+        Healthminder = new HealthminderDriver(view, _channels, new HealthHistoryOptions(), memory.History, clock, loggers);
+        Steward = new StewardDriver(view, Reeve, Healthminder, options.Steward, clock, loggers) { Isolated = () => Unheeded(flock.StepDownAsync()) };
         var board = new RuleBoard();
         _audit = new AuditTrail(memory.Audit.Kept, memory.Audit.Append, memory.Audit.Problem, clock.Time);
         // What a crash kept from the record the flock's machine still remembers.
         foreach (var order in memory.Orders)
             _audit.Note(order);
-        Trust = new TrustDriver(memory.Store, memory.Rules, memory.Lineage, memory.Orders, identity.Signer, _desk, _channels, flock, board, clock, loggers);
+        Trust = new TrustDriver(memory.Store, memory.Rules, memory.Lineage, memory.Orders, identity.Signer, _desk, _channels, view, board, clock, loggers);
         _generations = new KeyGenerations(
             clock.Time, options.KeyPeriod, memory.Keys, book => KeepKeys(options, book), () => Reeve.Current.Steward == StewardPhase.Ready)
         {
             Stuck = new BootReporter(loggers.CreateLogger(BootReporter.Category), events).NotWritten,
         };
-        _banned = new BannedKeys(board, flock, _generations);
+        _banned = new BannedKeys(board, view, _generations);
         _addressWatch = new AddressWatch(flock.Address, options, () => flock.Current, network, clock, new AddressReporter(loggers.CreateLogger(AddressReporter.Category), events));
         _socketWatch = new SocketWatch(Path.GetFullPath(options.Socket), clock.Time, loggers.CreateLogger(BootReporter.Category), events);
         Systems = new RunningSystems(systems, new NodeContext
@@ -88,7 +89,7 @@ internal sealed class NodeParts : IAsyncDisposable
             Options = options,
             Facts = facts,
             FlockDirectory = FlockStore.DirectoryOf(options.StateDirectory, new BlocId(options.Bloc), options.Flock),
-            View = flock,
+            View = view,
             Peers = _channels,
             Certificate = identity.Certificate,
             Orders = _desk,
@@ -118,7 +119,7 @@ internal sealed class NodeParts : IAsyncDisposable
                 .AddSingleton(facts)
                 .AddSingleton<IBootReport>(boot)
                 .AddSingleton<ITrafficReport>(new FlockTraffic(flock))
-                .AddSingleton<IRegistryReport>(new RegistryReport(flock, Reeve, _channels))
+                .AddSingleton<IRegistryReport>(new RegistryReport(view, Reeve, _channels))
                 .AddSingleton<IOrderDesk>(_desk)
                 .AddSingleton<IKeyDesk>(new FlockKeyDesk(flock))
                 .AddSingleton(events)
@@ -128,7 +129,7 @@ internal sealed class NodeParts : IAsyncDisposable
                 .AddSingleton(_audit)
                 .AddSingleton(Trust)
                 .AddSingleton(_generations)
-                .AddCruxLocalServices(flock, Heartbeater, Reeve, identity.Statements, Healthminder, _channels)
+                .AddCruxLocalServices(view, Heartbeater, Reeve, identity.Statements, Healthminder, _channels)
                 .AddOperator(),
             routes =>
             {
@@ -138,7 +139,7 @@ internal sealed class NodeParts : IAsyncDisposable
             });
         Peers = new PeerHost(
             flock.Address, doors.Peers, places.Peers, tls, new HandshakeGuard(TimeProvider.System), door, _connections, operators, loggers,
-            services => Systems.AddServices(services).AddSingleton(board).AddSingleton(_generations).AddCruxPeerServices(flock, Steward, Healthminder),
+            services => Systems.AddServices(services).AddSingleton(board).AddSingleton(_generations).AddCruxPeerServices(view, Steward, Healthminder),
             routes =>
             {
                 routes.MapCruxPeerServices();
@@ -151,7 +152,7 @@ internal sealed class NodeParts : IAsyncDisposable
     public FlockDriver Flock => _core.Flock;
 
     /// <summary>The flock, as everybody but its driver sees it.</summary>
-    public IGroupView View => Flock;
+    public IGroupView View => _core.Members;
 
     public HeartbeaterDriver Heartbeater { get; }
 
@@ -171,7 +172,7 @@ internal sealed class NodeParts : IAsyncDisposable
 
     public OperatorEvents Events { get; }
 
-    private void Seek(IReadOnlyList<NetAddress> hosts, bool everybody) => Unheeded(Flock.SeekAsync(hosts, everybody));
+    private void Seek(IReadOnlyList<NetAddress> hosts, bool everybody) => Unheeded(_core.Members.SeekAsync(hosts, everybody));
 
     // A question to the flock is refused only where the node stops, or where many ask already: then who asks comes again.
     private static void Unheeded(Task question) =>
@@ -276,7 +277,7 @@ internal sealed class NodeParts : IAsyncDisposable
     // Who has left the view has no business here: neither its connections nor ours to it outlive the news.
     private async Task FollowViewAsync()
     {
-        await foreach (var snapshot in Flock.WatchAsync(CancellationToken.None))
+        await foreach (var snapshot in View.WatchAsync(CancellationToken.None))
         {
             _channels.Keep(snapshot);
             _connections.Keep(snapshot);

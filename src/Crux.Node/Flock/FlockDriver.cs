@@ -13,7 +13,7 @@ namespace Crux.Node.Flock;
 /// machine sees. Owns both of them.
 /// </summary>
 /// <remarks>Everything public is safe from any thread; the machine and the confab are touched by the loop alone.</remarks>
-public sealed class FlockDriver : IGroupView, IAsyncDisposable
+public sealed class FlockDriver : IGroupView, IMembership, IAsyncDisposable
 {
     /// <summary>How often a goodbye is sent: one lost datagram must not cost others the seconds that finding out takes.</summary>
     public const int Goodbyes = 3;

@@ -8,7 +8,7 @@ using Crux.Services.Operator;
 namespace Crux.Node.Flock;
 
 /// <summary>Hands an operator's orders to the flock's loop.</summary>
-internal sealed class FlockOrderDesk(FlockDriver flock) : IOrderDesk
+internal sealed class FlockOrderDesk(FlockDriver flock, IMembership members) : IOrderDesk
 {
     /// <summary>Looks at whether the members' attributes have come, and the time between two.</summary>
     public const int GatherLooks = 20;
@@ -79,11 +79,11 @@ internal sealed class FlockOrderDesk(FlockDriver flock) : IOrderDesk
 
     public async Task<int> MeetEverybodyAsync(CancellationToken cancellationToken)
     {
-        var missing = await flock.SeekAsync([], everybody: true).WaitAsync(cancellationToken);
+        var missing = await members.SeekAsync([], everybody: true).WaitAsync(cancellationToken);
         for (var look = 0; look < GatherLooks && missing > 0; look++)
         {
             await Task.Delay(GatherPeriod, cancellationToken);
-            missing = await flock.SeekAsync([], everybody: true).WaitAsync(cancellationToken);
+            missing = await members.SeekAsync([], everybody: true).WaitAsync(cancellationToken);
         }
         return missing;
     }

@@ -52,6 +52,9 @@ internal sealed class ProctorDriver
 
     public DeanDesk Deans { get; }
 
+    /// <summary>How many times a service has been planned.</summary>
+    public long Plans => _machine.Work.Plans;
+
     public Task Ended => _ended.Task;
 
     private bool IsFenced => _node.Clock.Now() < _node.View.FencedUntil;

@@ -144,7 +144,7 @@ public sealed class FlockDriverTests
         node.Driver.Start();
         await FirstAsync<SelfLagging>(news);
         Assert.Contains(logs.Lines, line => line.StartsWith("Warning 1110", StringComparison.Ordinal) && line.Contains("can't keep up", StringComparison.Ordinal));
-        Assert.True((await new FlockOrderDesk(node.Driver).LookAsync(Stop)).Condition.Lags);
+        Assert.True((await new FlockOrderDesk(node.Driver, node.Driver).LookAsync(Stop)).Condition.Lags);
     }
 
     [Fact]

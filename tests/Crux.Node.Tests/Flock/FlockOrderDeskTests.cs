@@ -13,7 +13,7 @@ public sealed class FlockOrderDeskTests
     public async Task What_was_set_is_on_disk_before_the_operator_is_told_so()
     {
         await using var node = Alone();
-        var desk = new FlockOrderDesk(node.Driver);
+        var desk = new FlockOrderDesk(node.Driver, node.Driver);
         Assert.Null(await desk.SetAttributesAsync([new("zone", "b")], Cancelled));
         Assert.Null(await desk.SetAttributesAsync([new("disk", "nvme")], Cancelled));
         // A busy disk may take longer than the desk waits at once.
@@ -43,7 +43,7 @@ public sealed class FlockOrderDeskTests
     public async Task A_disk_that_takes_nothing_is_told_and_once_it_does_all_is_there()
     {
         await using var node = Alone();
-        var desk = new FlockOrderDesk(node.Driver);
+        var desk = new FlockOrderDesk(node.Driver, node.Driver);
         var path = node.Store.PathOf(DurableKind.Attributes);
         // A directory stands where the file is to be: no rename replaces it.
         Directory.CreateDirectory(Path.Combine(path, "in the way"));
@@ -61,7 +61,7 @@ public sealed class FlockOrderDeskTests
     public async Task Of_several_attributes_all_are_set_or_none()
     {
         await using var node = Alone();
-        var desk = new FlockOrderDesk(node.Driver);
+        var desk = new FlockOrderDesk(node.Driver, node.Driver);
         Assert.Null(await desk.SetAttributesAsync([new("zone", "b"), new("disk", "nvme")], Cancelled));
         Assert.NotNull(await desk.SetAttributesAsync([new("fresh", "1"), new("zone", "c"), new("disk", null), new("typo", null)], Cancelled));
         var now = (await desk.LookAsync(Cancelled)).Attributes;
@@ -72,7 +72,7 @@ public sealed class FlockOrderDeskTests
     public async Task Who_waits_for_the_disk_of_a_node_that_stops_is_told()
     {
         await using var node = Alone();
-        var desk = new FlockOrderDesk(node.Driver);
+        var desk = new FlockOrderDesk(node.Driver, node.Driver);
         Directory.CreateDirectory(Path.Combine(node.Store.PathOf(DurableKind.Attributes), "in the way"));
         Assert.Null(await desk.SetAttributesAsync([new("zone", "b")], Cancelled));
         var waiting = desk.FindUnwrittenAsync(Cancelled);

@@ -1,0 +1,71 @@
+using Crux.Daemon;
+using Crux.Hollow.Site;
+using Crux.Monitoring;
+using Crux.Monitoring.Logging;
+using Crux.Node;
+using Crux.Node.Bootstrap;
+using Crux.Node.Confab;
+using Crux.Node.Flock;
+using Crux.Node.Systems;
+using Crux.Placement.Proctor;
+using Crux.Services.Operator;
+using Microsoft.Extensions.Logging;
+
+namespace Crux.Hollow.Real;
+
+/// <summary>
+/// A node with all of fulcrum's parts and systems. Its flock consists of the real nodes, and its view also has the hollow ones.
+/// </summary>
+internal static class RealNode
+{
+    private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Runs until the process is killed, or a part breaks.</summary>
+    public static async Task RunAsync(CruxNodeOptions options, SiteFiles files, ILoggerFactory loggers)
+    {
+        options.Precedence = true;
+        var clock = BootTime.Clock;
+        var events = new OperatorEvents(clock.Time);
+        using var levels = new LogLevelOverrides(clock.Time);
+        var recent = new RecentLog();
+        loggers.AddProvider(recent);
+        SystemEntry[] systems = [.. BuiltInSystems.List, MonitorSystem.Entry(levels, recent, _ => null)];
+
+        var core = await NodeCore.OpenAsync(options, KernelNetwork.Instance, events, clock, loggers);
+        var view = new SiteView(core.Flock, new SiteKeys(files), files);
+        NodeParts? parts = null;
+        await using var boot = new BootSequence(
+            [.. NodeSteps.List(() => parts!), .. RunningSystems.Steps(systems, () => parts!.Systems)],
+            clock,
+            new BootReporter(loggers.CreateLogger(BootReporter.Category), events));
+        core.Flock.Start();
+        parts = new NodeParts(core with { Members = view }, options, systems, KernelNetwork.Instance, boot.Report, events, levels, clock, loggers);
+        var following = view.RunAsync();
+        await boot.StartAsync(CancellationToken.None);
+        await await Task.WhenAny(parts.WatchOverAsync(), following, PublishAsync(core.Flock, parts.Systems.Context, files));
+    }
+
+    private static async Task PublishAsync(FlockDriver flock, NodeContext node, SiteFiles files)
+    {
+        var published = default(GroupSnapshot);
+        var plans = 0L;
+        using var timer = new PeriodicTimer(PollPeriod);
+        while (await timer.WaitForNextTickAsync())
+        {
+            if (flock.Current is not { Grade: LeaderGrade.Fenced } view || view.Leader != view.Self)
+                continue;
+            if (!ReferenceEquals(view, published) && await flock.AskAsync((machine, _, _) => machine.Authority.Lineage) is var uuid && uuid != 0)
+                files.Flock.Write(Describe(published = view, uuid));
+            if (node.Get<ProctorSystem>().FindDriver()?.Plans is { } now && now != plans)
+                files.Plans.Write([plans = now]);
+        }
+    }
+
+    private static RealFlock Describe(GroupSnapshot view, Id128 uuid) => new(
+        uuid.ToString(),
+        view.Self.ToString(),
+        view.Token.Lineage,
+        view.Token.Term,
+        [.. view.Voters.Select(voter => voter.ToString())],
+        [.. view.Members.Select(it => new RealFlock.Node(it.Id.ToString(), it.Name, it.Address.ToString(), it.Incarnation, it.Rack))]);
+}

@@ -1,0 +1,36 @@
+using System.Net;
+
+namespace Crux.Hollow.Site;
+
+/// <summary>The names, racks and addresses of a site's hollow nodes. They are numbered from 0, in the order of their ids.</summary>
+internal sealed record SiteLayout(int Nodes)
+{
+    /// <summary>Each runs a range of numbers, on a host of its own.</summary>
+    public const int Processes = 2;
+
+    private const int NodesPerRack = 40, MinRacks = 10, NodesPerSubnet = 250;
+
+    public int Racks => Math.Max(MinRacks, Nodes / NodesPerRack);
+
+    public IEnumerable<int> All => Enumerable.Range(0, Nodes);
+
+    /// <summary>The addresses of one process's nodes.</summary>
+    public static string RangeOf(int process) => $"10.{80 + process}.0.0/16";
+
+    public static string NameOf(int node) => $"h{node:0000}";
+
+    public int ProcessOf(int node) => node * Processes / Nodes;
+
+    public int RackOf(int node) => node % Racks;
+
+    public string RackNameOf(int node) => $"rack{RackOf(node)}";
+
+    public IPAddress AddressOf(int node) =>
+        new([10, (byte)(80 + ProcessOf(node)), (byte)(node / NodesPerSubnet), (byte)(1 + (node % NodesPerSubnet))]);
+
+    public static int NumberOf(IPAddress address)
+    {
+        var bytes = address.MapToIPv4().GetAddressBytes();
+        return (bytes[2] * NodesPerSubnet) + bytes[3] - 1;
+    }
+}
