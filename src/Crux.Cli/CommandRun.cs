@@ -224,6 +224,7 @@ internal sealed class CommandRun(Terminal terminal, GlobalOptions options, Parse
         StatusCode.InvalidArgument => (ExitCode.Usage, problem.Status.Detail),
         StatusCode.Unimplemented => (ExitCode.Refused,
             "This node's fulcrum doesn't know that command: its version differs from crux's. Compare 'crux --version' with 'fulcrum --version'."),
+        StatusCode.Aborted when problem.Status.DebugException is null => (ExitCode.Refused, problem.Status.Detail),
         StatusCode.PermissionDenied => (ExitCode.Refused, problem.Status.Detail),
         StatusCode.FailedPrecondition when problem.Trailers.Get(StopText.Trailer) is not null => (ExitCode.No, problem.Status.Detail),
         StatusCode.FailedPrecondition => (ExitCode.Refused, problem.Status.Detail),

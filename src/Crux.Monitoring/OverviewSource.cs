@@ -28,7 +28,7 @@ internal sealed class OverviewSource(NodeContext node)
             var began = node.Clock.Now();
             if (_cache.TryGetValue(request, out var cached) && began < cached.Until)
                 return cached.Overview;
-            if (_placement.FindState(request) is not { } state)
+            if (_placement.FindState(Overviews.RequestFor(request)) is not { } state)
                 return null;
             if (_cache.Count >= MaxCached)
                 _cache.Clear();
@@ -55,6 +55,6 @@ internal sealed class OverviewSource(NodeContext node)
         {
             return Overviews.Of(new() { Unavailable = "The leader did not answer. See 'crux leader'.", Instances = { _placement.ListOwn(request) } }, request);
         }
-        return Overviews.Of(await _placement.GetStateAsync(request, cancellationToken), request);
+        return Overviews.Of(await _placement.GetStateAsync(Overviews.RequestFor(request), cancellationToken), request);
     }
 }

@@ -1,4 +1,5 @@
 using Crux.Scheduling;
+using Crux.Scheduling.Proctor;
 
 namespace Crux.Monitoring;
 
@@ -8,18 +9,29 @@ public static class Overviews
     /// <summary>Further instances are only counted.</summary>
     public const int MaxInstances = 200;
 
-    /// <summary>The overview takes <paramref name="state"/> over, and removes most of its instances.</summary>
+    /// <summary>What to ask proctor for the overview that <paramref name="request"/> describes.</summary>
+    public static StateRequest RequestFor(StateRequest request) =>
+        new(request) { SummarizeAbove = MaxInstances, KeepUnsettled = false, TallyNodes = request.Service.Length == 0 };
+
+    /// <summary>The overview takes <paramref name="state"/> over, which is a summary or has all instances.</summary>
     public static Overview Of(PlacementState state, StateRequest request)
     {
-        var serving = state.Instances.Where(it => it.State == InstanceStates.Serving).CountBy(it => it.Name).ToDictionary();
-        var overview = new Overview { State = state, Instances = state.Instances.Count, Serving = serving.Values.Sum(), ServingByService = { serving } };
-        if (request.Service.Length == 0)
-            overview.Nodes.AddRange(state.Instances.GroupBy(it => it.Node).Select(node => new NodeTally { Name = node.Key, Instances = node.Count(), Troubled = node.Count(IsTroubled) }));
-        var shown = state.Instances.OrderByDescending(IsTroubled).ThenBy(it => it.Name, StringComparer.Ordinal).ThenBy(it => it.Status.Index).Take(MaxInstances).ToList();
-        state.Instances.Clear();
-        state.Instances.AddRange(shown);
+        InstanceSummary.Ensure(state, RequestFor(request));
+        var overview = new Overview
+        {
+            State = state,
+            Instances = state.Total.Instances,
+            Serving = state.Total.Serving,
+            ServingByService = { state.ServiceTallies.Where(it => it.Serving > 0).ToDictionary(it => it.Name, it => it.Serving) },
+            Nodes = { state.NodeTallies.Select(it => new NodeTally { Name = it.Name, Instances = it.Instances, Troubled = it.Troubled }) },
+        };
+        state.ServiceTallies.Clear();
+        state.NodeTallies.Clear();
+        if (request.Service.Length > 0)
+            return overview;
+        var services = state.Services.Select(ServiceBrief.Of).ToList();
+        state.Services.Clear();
+        state.Services.AddRange(services);
         return overview;
     }
-
-    private static bool IsTroubled(InstanceState instance) => instance.State is InstanceStates.Backoff or InstanceStates.Failed or InstanceStates.Unknown or "unhealthy" or "no-lease";
 }

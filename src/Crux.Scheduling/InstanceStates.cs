@@ -12,6 +12,9 @@ public static class InstanceStates
     /// <summary>Its node is away.</summary>
     public const string Unknown = "unknown";
 
+    /// <summary>It has not passed its check yet.</summary>
+    public const string Starting = "starting";
+
     /// <summary>It passes its check.</summary>
     public const string Serving = "serving";
 
@@ -30,9 +33,12 @@ public static class InstanceStates
     /// <summary>The list of the instances that come from a node's own list.</summary>
     public const string LocalList = "(node)";
 
+    /// <summary>Whether an instance in this state should serve or succeed, and is not simply on its way there.</summary>
+    public static bool IsTroubled(string state) => state is Backoff or Failed or Unknown or "unhealthy" or "no-lease";
+
     internal static string Of(InstanceReport? report) => report is not { Started: true } ? Pending : report.Status.Phase switch
     {
-        InstancePhase.Starting => "starting",
+        InstancePhase.Starting => Starting,
         InstancePhase.Serving => Serving,
         InstancePhase.Unhealthy => "unhealthy",
         InstancePhase.Backoff => Backoff,
@@ -61,6 +67,7 @@ public static class InstanceStates
         (request.IncludeStopped || instance.State != Stopped)
         && (request.Service.Length == 0 || request.Service == instance.Name || request.Service == instance.Status.Instance)
         && ServiceNames.IsIn(request.Horde, instance.Name)
+        && (!request.HasIndex || request.Index == instance.Status.Index)
         && (request.List.Length == 0 || request.List == instance.List)
         && (request.Node.Length == 0 || request.Node == instance.Node || request.Node == Convert.ToHexStringLower(instance.NodeId.Span));
 }

@@ -167,7 +167,8 @@ public sealed class ChangedWorldTests
         Assert.Equal("n3", _flock.Where("web1"));
         Assert.Equal((true, false), (MayRun("shop"), MayRun("data")));
 
-        bool MayRun(string list) => StateView.Of(_flock.Proctor.Snapshot, new() { List = list }).Absent.Single().MayRunList;
+        bool MayRun(string list) =>
+            StateView.Of(_flock.Proctor.Snapshot, new() { List = list, IncludeAbsent = true }).Absent.Single().MayRunList;
     }
 
     private void Lack(string what)

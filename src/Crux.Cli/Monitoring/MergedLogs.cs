@@ -7,8 +7,8 @@ namespace Crux.Cli.Monitoring;
 /// <summary>Reads the output of a service's instances, and orders the lines by time.</summary>
 internal static class MergedLogs
 {
-    /// <summary>More lines are ordered in several batches.</summary>
-    private const int MaxLines = 1_000_000;
+    /// <summary>More lines, or more bytes of them, are ordered in several batches.</summary>
+    private const int MaxLines = 1_000_000, MaxBytes = 128 << 20;
 
     /// <summary>How long a follower collects lines before it orders them. Nodes look for new output five times a second.</summary>
     private static readonly TimeSpan Window = TimeSpan.FromMilliseconds(400);
@@ -22,23 +22,30 @@ internal static class MergedLogs
         using var call = client.ReadLogs(request, cancellationToken: cancellationToken);
         var next = call.ResponseStream.MoveNext(cancellationToken);
         var newest = new Dictionary<string, long>();
+        var hasWarned = false;
         while (await next)
         {
+            var bytes = 0;
+            var isFull = false;
             var lines = new List<(LogLine Line, long Order)>();
             var window = Task.Delay(request.Follow ? Window : Timeout.InfiniteTimeSpan, cancellationToken);
-            while (lines.Count < MaxLines && await Task.WhenAny(window, next) == next && next.IsCompletedSuccessfully && await next)
+            while (!isFull && await Task.WhenAny(window, next) == next && next.IsCompletedSuccessfully && await next)
             {
                 var part = call.ResponseStream.Current;
                 if (part.Warning.Length > 0)
                     warn(part.Warning);
                 // An instance's lines keep their order, also if its clock was set back.
                 lines.AddRange(Split(part).Select(line => (line, newest[line.Id] = Math.Max(line.UnixMs, newest.GetValueOrDefault(line.Id)))));
+                bytes += part.Output.Length;
+                isFull = lines.Count >= MaxLines || bytes >= MaxBytes;
                 next = call.ResponseStream.MoveNext();
             }
             cancellationToken.ThrowIfCancellationRequested();
-            if (lines.Count >= MaxLines)
-                warn("There are over a million lines, so only parts of them are ordered by time. Narrow them with --since or --grep.");
-            yield return [.. lines.OrderBy(it => it.Order).Select(it => it.Line)];
+            if (isFull && !hasWarned)
+                warn("There are so many lines that they are ordered by time only in batches. Narrow them with --since or --grep.");
+            hasWarned |= isFull;
+            // Nodes are read at the same time, so the order of arrival must not decide between instances.
+            yield return [.. lines.OrderBy(it => it.Order).ThenBy(it => it.Line.Index).Select(it => it.Line)];
         }
     }
 

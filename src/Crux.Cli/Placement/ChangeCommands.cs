@@ -18,8 +18,9 @@ internal static class ChangeCommands
         {
             var name = ListsCommand.NameOf(client.Run.Parsed.GetValue(list)!);
             var reply = await client.Calls.DeleteAsync(new NameRequest { Name = name }, client.Options(stop));
+            var watched = new StateRequest { List = name, IncludeAbsent = true };
             return await waiting.FinishAsync(
-                client, reply, $"Deleted the list '{name}'.", waiting.IsAsked(client.Run), new StateRequest { List = name }, WaitVerdict.OfDeletion, stop);
+                client, reply, $"Deleted the list '{name}'.", waiting.IsAsked(client.Run), watched, WaitVerdict.OfDeletion, stop);
         }));
         return command;
     }
@@ -83,7 +84,7 @@ internal static class ChangeCommands
         {
             var (run, name) = (client.Run, client.Run.Parsed.GetValue(node)!);
             // A drained node is often switched off, and then only its drain knows its name.
-            var drains = (await client.GetStateAsync(new StateRequest { Node = name }, stop)).Drains;
+            var drains = (await client.GetStateAsync(new StateRequest { Node = name, OnlySummary = true }, stop)).Drains;
             var id = drains.FirstOrDefault(drain => drain.Node == name)?.NodeId ?? ByteString.CopyFrom((await NodeNames.FindAsync(client.Node, [name], stop))[0].ToArray());
             var reply = await client.Calls.DrainAsync(new DrainRequest { NodeId = id, Undo = true }, client.Options(stop));
             run.Answer(

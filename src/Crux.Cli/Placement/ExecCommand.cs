@@ -52,7 +52,10 @@ internal static class ExecCommand
     private static async Task<InstanceState> FindAsync(PlacementClient client, string name, string node, CancellationToken cancellationToken)
     {
         var (service, index) = LogsCommand.Split(name);
-        var state = await client.GetStateAsync(new StateRequest { Service = service, Node = node }, cancellationToken);
+        var request = new StateRequest { Service = service, Node = node };
+        if (index is not null)
+            request.Index = index.Value;
+        var state = await client.GetStateAsync(request, cancellationToken);
         // The id is what gets signed, so it is checked here, whatever the node says of it.
         var prefix = $"{client.Node.Qualify(InstanceName.TryParse(service, out var exact, out _) ? exact.Api : service)}.{(index is null ? "" : $"{index}.")}";
         return PlacementText.InOrder(state.Instances).OrderBy(it => it.Outdated).FirstOrDefault(it => it.Status.Pid != 0 && it.State != InstanceStates.Unknown && IsMeant(it.Status.Id))

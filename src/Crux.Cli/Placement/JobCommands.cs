@@ -16,7 +16,7 @@ internal static class JobCommands
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
         {
             var (run, wanted) = (client.Run, client.Run.Parsed.GetValue(name) ?? "");
-            var state = await client.GetStateAsync(new StateRequest { Service = wanted }, stop);
+            var state = await client.GetStateAsync(new StateRequest { Service = wanted, OmitInstances = true }, stop);
             var jobs = state.Services.Where(service => service.Job is not null).ToList();
             if (state.Unavailable.Length > 0)
                 throw new Failure(ExitCode.Refused, state.Unavailable);

@@ -40,6 +40,8 @@ internal static class LogsCommand
                 SinceUnixMs = parsed.GetValue(since),
                 Grep = parsed.GetValue(grep) ?? "",
             };
+            if (index is not null)
+                request.Index = index.Value;
             return run.FollowAsync(end => run.AskAsync((connection, stop) => ShowAsync(new PlacementClient(run, connection), request, index, parsed.GetValue(times), stop), end), token);
         });
         return command;
@@ -55,6 +57,7 @@ internal static class LogsCommand
         void Warn(string text) => Paragraph.Write(run.Terminal.Error, run.Terminal, new Cell("!", Tone.Warn), text);
         await foreach (var lines in MergedLogs.ReadAsync(client.Calls, request, Warn, cancellationToken))
         {
+            // A node of release 0.2.0 sends the lines of all indexes.
             foreach (var line in lines.Where(line => index is null || line.Index == index))
             {
                 var at = line.UnixMs == 0 ? null : Words.At(line.UnixMs);

@@ -1,6 +1,8 @@
+using System.Runtime.CompilerServices;
 using Crux.Cli.Files;
 using Crux.Placement;
 using Crux.Scheduling;
+using Crux.Scheduling.Proctor;
 using Grpc.Core;
 
 namespace Crux.Cli.Placement;
@@ -25,18 +27,47 @@ internal sealed class PlacementClient(CommandRun run, NodeConnection node)
     /// <summary>For a call that reaches group info.</summary>
     public CallOptions Options(CancellationToken cancellationToken) => MusterLookup.Within(node, cancellationToken);
 
+    /// <summary>The whole answer. If the request asks for a summary it is one, whatever the leader's release.</summary>
     public async Task<PlacementState> GetStateAsync(StateRequest request, CancellationToken cancellationToken)
     {
-        using var call = Calls.GetState(request, deadline: DateTime.UtcNow + run.Timeout, cancellationToken: cancellationToken);
         var state = new PlacementState();
-        await foreach (var part in call.ResponseStream.ReadAllAsync(cancellationToken))
+        await foreach (var part in ReadStateAsync(request, cancellationToken))
             state.MergeFrom(part);
+        if (request.SummarizeAbove > 0)
+            InstanceSummary.Ensure(state, request);
+        // A node of release 0.2.0 passes the tallies on without shortening their names.
+        foreach (var tally in node.Horde.Length > 0 ? state.ServiceTallies : [])
+            tally.Name = HordeNames.LocalOf(tally.Name);
         return state;
+    }
+
+    /// <summary>The answer in parts. <c>--timeout</c> limits the wait for each part, and does not count the caller's own time.</summary>
+    public async IAsyncEnumerable<PlacementState> ReadStateAsync(
+        StateRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var call = Calls.GetState(request, cancellationToken: cancellationToken);
+        while (await MoveNextAsync(call.ResponseStream, cancellationToken))
+            yield return call.ResponseStream.Current;
     }
 
     public async Task<List<ListState>> GetListsAsync(string name, CancellationToken cancellationToken)
     {
         using var call = Calls.GetLists(new GetListsRequest { Name = name }, Options(cancellationToken));
         return await call.ResponseStream.ReadAllAsync(cancellationToken).ToListAsync(cancellationToken);
+    }
+
+    private async Task<bool> MoveNextAsync(IAsyncStreamReader<PlacementState> parts, CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(run.Timeout);
+        try
+        {
+            return await parts.MoveNext(limit.Token);
+        }
+        catch (Exception problem) when (problem is RpcException or OperationCanceledException
+            && limit.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        {
+            throw new RpcException(new Status(StatusCode.DeadlineExceeded, "The node did not answer in time."));
+        }
     }
 }

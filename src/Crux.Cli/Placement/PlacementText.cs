@@ -6,7 +6,7 @@ namespace Crux.Cli.Placement;
 /// <summary>The pieces of text that several placement commands show.</summary>
 internal static class PlacementText
 {
-    private const int MaxOutputLines = 20;
+    private const int MaxOutputLines = 20, MaxNamed = 20;
 
     public static string Count(long count, string noun) => $"{count} {noun}{(count == 1 ? "" : "s")}";
 
@@ -26,13 +26,23 @@ internal static class PlacementText
         $"{Label(instance)} on {instance.Node} is out of place ({instance.OutOfPlace}). It keeps running, because nothing replaces it. "
         + $"To stop it, apply the list '{instance.List}' with --allow-stop.";
 
+    /// <summary>The first names, and how many more there are.</summary>
+    public static string Names(IReadOnlyCollection<string> names) =>
+        string.Join(", ", names.Take(MaxNamed)) + (names.Count > MaxNamed ? $" and {names.Count - MaxNamed} more" : "");
+
     /// <summary>What keeps proctor from acting, for every command that shows its state.</summary>
-    public static void WarnOfProctor(CommandRun run, PlacementState state)
+    public static IEnumerable<string> ProctorWarnings(PlacementState state)
     {
         if (state.Hold is { } hold)
-            run.Warn($"Proctor is on hold. {hold.Reason} See 'crux hold'.");
+            yield return $"Proctor is on hold. {hold.Reason} See 'crux hold'.";
         if (state.StoreProblem.Length > 0)
-            run.Warn($"Proctor can't store its decisions, so changes wait. {state.StoreProblem}");
+            yield return $"Proctor can't store its decisions, so changes wait. {state.StoreProblem}";
+    }
+
+    public static void WarnOfProctor(CommandRun run, PlacementState state)
+    {
+        foreach (var warning in ProctorWarnings(state))
+            run.Warn(warning);
     }
 
     public static void WriteInstances(Terminal terminal, IEnumerable<InstanceState> instances)

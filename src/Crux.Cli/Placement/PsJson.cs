@@ -1,4 +1,4 @@
 namespace Crux.Cli.Placement;
 
-/// <summary>The answer of <c>crux ps</c>.</summary>
-internal sealed record PsJson(List<InstanceJson> Instances, bool Complete);
+/// <summary>The answer of <c>crux ps</c>. <see cref="PsJsonStream"/> needs the instances to come first.</summary>
+internal sealed record PsJson(List<InstanceJson> Instances, bool Complete, List<string> Warnings);

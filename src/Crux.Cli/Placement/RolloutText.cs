@@ -30,7 +30,7 @@ internal static class RolloutText
         foreach (var (title, count) in RungTitles.Zip(rollout.Rungs).Where(_ => summary.Phase != RolloutPhase.Reverted))
             yield return $"  {title,-12}{new string('█', BarWidth * count / Math.Max(1, rollout.Instances)).PadRight(BarWidth, '░')} {count}/{rollout.Instances}";
         if (rollout.UnknownNodes.Count > 0)
-            yield return $"  {"unknown",-12}{string.Join(", ", rollout.UnknownNodes)}";
+            yield return $"  {"unknown",-12}{PlacementText.Names(rollout.UnknownNodes)}";
         if (summary.GapMs > 0)
             yield return $"  {"gap",-12}an instance had to stop first, and was out of service for {summary.GapMs / 1000.0:0.0} s";
         if (summary.Reason.Length > 0)

@@ -53,7 +53,8 @@ internal sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
         { State: RolloutStates.Stalled } rollout => $"The update of {service.Name} is stalled: {rollout.WaitsFor}. It goes on if that changes; see 'crux why {service.Name}'.",
         { Summary: { Phase: RolloutPhase.Reverted } summary } when !isRevertWanted => $"The update to {summary.To} was reverted: {summary.Reason}.",
         { UnknownNodes: [_, ..] nodes } when !IsUnderWay(service) =>
-            $"All reachable nodes run {service.Instance}, but it is unknown what runs on {string.Join(", ", nodes)}. A node that returns is brought up to date; see 'crux members'.",
+            $"All reachable nodes run {service.Instance}, but it is unknown what runs on {PlacementText.Names(nodes)}. "
+            + "A node that returns is brought up to date; see 'crux members'.",
         _ => null,
     };
 }

@@ -97,7 +97,7 @@ internal static class UpdateVerbs
 
     private static async Task<List<ServiceState>> ReadAsync(PlacementClient client, string name, CancellationToken cancellationToken)
     {
-        var state = await client.GetStateAsync(new StateRequest { Service = name }, cancellationToken);
+        var state = await client.GetStateAsync(new StateRequest { Service = name, OmitInstances = true }, cancellationToken);
         if (state.Unavailable.Length > 0)
             throw new Failure(ExitCode.Refused, state.Unavailable);
         client.Run.Warn(state.Holding);

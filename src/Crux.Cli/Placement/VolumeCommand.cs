@@ -68,7 +68,8 @@ internal static class VolumeCommand
 
     private static async Task<PlacementState> ReadAsync(PlacementClient client, CancellationToken cancellationToken)
     {
-        var state = await client.GetStateAsync(new StateRequest { IncludeVolumes = true }, cancellationToken);
+        var request = new StateRequest { IncludeVolumes = true, OnlySummary = true, Service = "-" };
+        var state = await client.GetStateAsync(request, cancellationToken);
         return state.Unavailable.Length > 0 ? throw new Failure(ExitCode.Refused, state.Unavailable) : state;
     }
 

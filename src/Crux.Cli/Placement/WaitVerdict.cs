@@ -3,6 +3,7 @@ using Crux.Scheduling;
 namespace Crux.Cli.Placement;
 
 /// <summary>How far proctor's state is from what a command waits for.</summary>
+/// <remarks>A large state lacks the instances that serve and stay: see <see cref="StateRequest.KeepUnsettled"/>.</remarks>
 /// <param name="Progress">One line about it. The wait's time limit starts again whenever this is a line that was not seen before.</param>
 internal sealed record WaitVerdict(bool IsDone, string Progress)
 {
@@ -68,7 +69,8 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
     /// <summary>Done when every process of a deleted list has exited.</summary>
     public static WaitVerdict OfDeletion(PlacementState state)
     {
-        var verdict = new WaitVerdict(state.Instances.Count == 0, $"{PlacementText.Count(state.Instances.Count, "instance")} left");
+        var left = state.Total?.Instances ?? state.Instances.Count;
+        var verdict = new WaitVerdict(left == 0, $"{PlacementText.Count(left, "instance")} left");
         if (state.Instances.FirstOrDefault(instance => instance.State == InstanceStates.Unknown) is { } away)
             return verdict with
             {
@@ -79,7 +81,7 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
         return verdict with
         {
             IsDone = false,
-            Problem = $"All reachable nodes have stopped the list, but it may still run on {string.Join(", ", absent)}. "
+            Problem = $"All reachable nodes have stopped the list, but it may still run on {PlacementText.Names(absent)}. "
                 + $"A node stops it when it returns. If one is gone for good, run 'crux node forget {first}'.",
         };
     }

@@ -12,7 +12,12 @@ namespace Crux.Cli.Placement;
 /// <param name="mayForce">Whether the command also has <c>--force</c>.</param>
 internal sealed class Waiting(string until, bool mayForce = false)
 {
-    private static readonly TimeSpan DefaultLimit = TimeSpan.FromMinutes(2), LookPeriod = TimeSpan.FromMilliseconds(150);
+    private const string NodeIsGone = "The node that was asked does not answer any more.";
+
+    /// <summary>The final text only counts further rollouts and warnings. The rollouts that failed come first.</summary>
+    private const int MaxServicesShown = 20;
+
+    private static readonly TimeSpan DefaultLimit = TimeSpan.FromMinutes(2);
 
     /// <summary>How long a problem that may pass by itself is given to do so.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(3);
@@ -49,9 +54,10 @@ internal sealed class Waiting(string until, bool mayForce = false)
     /// <summary>Gives proctor a moment to look at a change, and ends the command if it refuses it.</summary>
     public static async Task DemandTakenAsync(PlacementClient client, IntentReply reply, StateRequest watched, CancellationToken cancellationToken)
     {
-        for (var watch = Stopwatch.StartNew(); watch.Elapsed < Tolerance; await Task.Delay(LookPeriod / 3, cancellationToken))
+        var request = new StateRequest(watched) { OnlyRefusal = true, IncludeAbsent = false };
+        for (var watch = Stopwatch.StartNew(); watch.Elapsed < Tolerance; await Task.Delay(LookPace.Shortest / 3, cancellationToken))
         {
-            var state = await LookAsync(client, watched, cancellationToken);
+            var state = await LookAsync(client, request, cancellationToken);
             if (state.Revision >= reply.Revision && state.Services.Select(RolloutText.Refusal).FirstOrDefault(text => text is not null) is { } refusal)
                 throw new Failure(ExitCode.No, refusal);
             if (state.Revision >= reply.Revision || (state.Unavailable + state.Holding + state.StoreProblem).Length > 0)
@@ -73,26 +79,36 @@ internal sealed class Waiting(string until, bool mayForce = false)
             run.Warn(warning);
         if (!waits)
         {
-            PlacementText.WarnOfProctor(
-                run, await LookAsync(client, new StateRequest { OnlySummary = true, Service = "-" }, cancellationToken));
+            var least = new StateRequest { OnlySummary = true, OnlyRefusal = true, Service = "-" };
+            PlacementText.WarnOfProctor(run, await LookAsync(client, least, cancellationToken));
             return ExitCode.Ok;
         }
         try
         {
             var (state, verdict) = await WaitAsync(client, reply.Revision, watched, judge, cancellationToken);
-            var rollouts = verdict.Rollouts.Zip(await Task.WhenAll(verdict.Rollouts.Select(service => RolloutText.ReadLastOutputAsync(client, service, cancellationToken)))).ToList();
-            run.Answer(() => new ChangeJson(reply.Changed, reply.Revision, verdict.IsDone, InstanceJson.Of(state.Instances)) { Updates = rollouts.ConvertAll(it => UpdateJson.Of(it.First, it.Second)) }, terminal =>
+            var rollouts = verdict.Rollouts.Zip(await ReadLastOutputsAsync(client, verdict.Rollouts, cancellationToken)).ToList();
+            var instances = run.IsJson && SummaryText.IsAbridged(state)
+                ? await ReadAllAsync(client, watched, cancellationToken)
+                : state.Instances;
+            ChangeJson JsonOf() => new(reply.Changed, reply.Revision, verdict.IsDone, InstanceJson.Of(instances))
             {
-                rollouts.ForEach(it => RolloutText.Write(terminal, it.First, it.Second));
-                if (state.Instances.Count > 0 && verdict.ShowsInstances)
-                    PlacementText.WriteInstances(terminal, state.Instances);
+                Updates = rollouts.ConvertAll(it => UpdateJson.Of(it.First, it.Second)),
+            };
+            run.Answer(JsonOf, terminal =>
+            {
+                var failedFirst = rollouts.OrderBy(it => it.First.Rollout.Summary.Reason.Length == 0);
+                foreach (var (service, output) in failedFirst.Take(MaxServicesShown))
+                    RolloutText.Write(terminal, service, output);
+                if (rollouts.Count > MaxServicesShown)
+                    terminal.Out.WriteLine($"'crux update status' shows the other {rollouts.Count - MaxServicesShown} updates.");
+                if (verdict.ShowsInstances)
+                    WriteInstances(terminal, state);
                 if (verdict.Crashed is { } crashed)
                     PlacementText.WriteLastExit(terminal.Error, crashed);
                 if (verdict.IsDone)
                     terminal.Out.WriteLine($"Done: {verdict.Progress}.");
             });
-            foreach (var service in state.Services.Where(service => service is { Wanted: 0, Job: null }))
-                run.Warn($"{service.Name} has no instance, because its count is 0 or its set has no node. See 'crux why {service.Name}'.");
+            WarnOfEmptyServices(run, state);
             return verdict.IsDone ? ExitCode.Ok : run.Fail(ExitCode.No, verdict.Problem!);
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)
@@ -107,9 +123,15 @@ internal sealed class Waiting(string until, bool mayForce = false)
         using var ladders = new LiveLines(client.Run.Terminal);
         var limit = client.Run.Parsed.GetValue(_limit) ?? DefaultLimit;
         var (sinceProgress, sinceProblem, seen) = (Stopwatch.StartNew(), new Stopwatch(), new HashSet<string>());
-        for (; ; await Task.Delay(LookPeriod, cancellationToken))
+        var request = new StateRequest(watched);
+        // A drain waits for all instances of its node, and a node has at most a thousand.
+        request.SummarizeAbove = watched.Node.Length > 0 ? int.MaxValue : SummaryText.MaxInstances;
+        request.KeepUnsettled = true;
+        for (var pause = TimeSpan.Zero; ; await Task.Delay(pause, cancellationToken))
         {
-            var state = await LookAsync(client, watched, cancellationToken);
+            var look = Stopwatch.StartNew();
+            var state = await LookAsync(client, request, cancellationToken);
+            pause = LookPace.PauseAfter(look.Elapsed, state);
             var obstacle = state.Unavailable + state.Holding;
             var hindrance = state.Hold is { } hold ? $"Proctor is on hold. {hold.Reason} See 'crux hold'." : state.StoreProblem;
             var verdict = obstacle.Length > 0 || state.Revision < revision ? new WaitVerdict(false, "waiting for proctor") : judge(state);
@@ -125,12 +147,65 @@ internal sealed class Waiting(string until, bool mayForce = false)
             if (seen.Add(verdict.Progress) || (verdict.HasOwnDeadline && client.Run.Parsed.GetValue(_limit) is null))
                 sinceProgress.Restart();
             if (sinceProgress.Elapsed > limit)
-                return (state, verdict with { Problem = $"No progress for {SpanText.Brief(limit)}: {verdict.Progress}. {verdict.Problem ?? ((obstacle + hindrance).Length > 0 ? obstacle + hindrance : WaitVerdict.Stall(state))}" });
+            {
+                var cause = verdict.Problem ?? ((obstacle + hindrance).Length > 0 ? obstacle + hindrance : WaitVerdict.Stall(state));
+                var problem = $"No progress for {SpanText.Brief(limit)}: {Shorten(verdict.Progress)}. {cause}";
+                return (state, verdict with { Problem = problem });
+            }
             var showsLadders = ladders.IsPossible && verdict.HasOwnDeadline && verdict.Rollouts.Count > 0;
             ladders.Show(showsLadders ? verdict.Rollouts.SelectMany(RolloutText.Ladder) : []);
             if (!showsLadders)
                 progress.Show(string.Join("; ", verdict.Rollouts.Select(service => service.Rollout.WaitsFor).Where(text => text.Length > 0).Prepend(verdict.Progress)));
         }
+    }
+
+    private static void WarnOfEmptyServices(CommandRun run, PlacementState state)
+    {
+        var empty = state.Services.Where(service => service is { Wanted: 0, Job: null }).ToList();
+        var shown = run.IsJson ? empty.Count : MaxServicesShown;
+        foreach (var service in empty.Take(shown))
+            run.Warn($"{service.Name} has no instance, because its count is 0 or its set has no node. See 'crux why {service.Name}'.");
+        if (empty.Count > shown)
+            run.Warn($"The same holds for {PlacementText.Count(empty.Count - shown, "more service")}. See 'crux ps'.");
+    }
+
+    // A few at a time, because each may need a connection to another node.
+    private static async Task<List<string>> ReadLastOutputsAsync(
+        PlacementClient client, IEnumerable<ServiceState> services, CancellationToken cancellationToken)
+    {
+        List<string> outputs = [];
+        foreach (var batch in services.Chunk(MaxServicesShown))
+            outputs.AddRange(await Task.WhenAll(batch.Select(it => RolloutText.ReadLastOutputAsync(client, it, cancellationToken))));
+        return outputs;
+    }
+
+    // The line of a list with hundreds of rollouts has a part for each.
+    private static string Shorten(string progress) =>
+        progress.Split("; ") is { Length: > MaxServicesShown } parts
+            ? $"{string.Join("; ", parts.Take(MaxServicesShown))}; and {parts.Length - MaxServicesShown} more"
+            : progress;
+
+    private static void WriteInstances(Terminal terminal, PlacementState state)
+    {
+        if (SummaryText.IsAbridged(state))
+        {
+            SummaryText.Write(terminal, state);
+            terminal.Out.WriteLine("'crux ps NAME' lists the instances of a service.");
+        }
+        else if (state.Instances.Count > 0)
+        {
+            PlacementText.WriteInstances(terminal, state.Instances);
+        }
+    }
+
+    // The verdict stands, whatever this later look finds.
+    private static async Task<IList<InstanceState>> ReadAllAsync(
+        PlacementClient client, StateRequest watched, CancellationToken cancellationToken)
+    {
+        var state = await LookAsync(client, watched, cancellationToken);
+        if (state.Unavailable + state.Holding is { Length: > 0 } obstacle)
+            client.Run.Warn($"The list of instances is not complete. {obstacle}");
+        return state.Instances;
     }
 
     private static async Task<PlacementState> LookAsync(PlacementClient client, StateRequest watched, CancellationToken cancellationToken)
@@ -141,7 +216,7 @@ internal sealed class Waiting(string until, bool mayForce = false)
         }
         catch (RpcException lost) when (!OperatorOrders.IsRefusal(lost.StatusCode) && !cancellationToken.IsCancellationRequested)
         {
-            return new PlacementState { Unavailable = "The node that was asked does not answer any more." };
+            return new PlacementState { Unavailable = lost.StatusCode == StatusCode.Aborted ? lost.Status.Detail : NodeIsGone };
         }
     }
 }

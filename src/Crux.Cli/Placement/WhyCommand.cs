@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Crux.Cli.Text;
 using Crux.Scheduling;
+using Crux.Scheduling.Proctor;
 
 namespace Crux.Cli.Placement;
 
@@ -39,6 +40,14 @@ internal static class WhyCommand
         ? $"No applied list runs '{name}'. Its instances keep running during the hold; 'crux hold' shows what a release would stop."
         : $"No applied list runs '{name}'. 'crux lists' shows what they run.";
 
+    private static void WriteSummary(Terminal terminal, PlacementState state, ServiceState service)
+    {
+        var summary = new PlacementState { Services = { service }, Instances = { state.Instances } };
+        InstanceSummary.Ensure(summary, new StateRequest { SummarizeAbove = SummaryText.MaxInstances });
+        SummaryText.Write(terminal, summary);
+        terminal.Out.WriteLine(new Cell($"'crux ps {service.Name}' lists all {state.Instances.Count} instances.").Text);
+    }
+
     private static void Write(Terminal terminal, PlacementState state, ServiceState service)
     {
         terminal.Out.WriteLine(new Cell($"{service.Statement}    (list '{service.List}', runs {service.Instance})", Tone.Strong).For(terminal));
@@ -66,7 +75,10 @@ internal static class WhyCommand
         if (state.Instances.Count == 0)
             return;
         terminal.Out.WriteLine();
-        PlacementText.WriteInstances(terminal, state.Instances);
+        if (state.Instances.Count > SummaryText.MaxInstances)
+            WriteSummary(terminal, state, service);
+        else
+            PlacementText.WriteInstances(terminal, state.Instances);
         foreach (var instance in PlacementText.InOrder(state.Instances).Where(instance => instance.Status.LastExit.Length > 0).Take(MaxExitsShown))
         {
             terminal.Out.WriteLine();

@@ -20,6 +20,7 @@ public static class PlacementScopes
     {
         HordeCall.Keep(state.Services, it => call.Owns(it.Name));
         HordeCall.Keep(state.Instances, it => call.Owns(it.Name));
+        HordeCall.Keep(state.ServiceTallies, it => call.Owns(it.Name));
         HordeCall.Keep(state.Volumes, it => call.Owns(it.Id));
         HordeCall.Keep(state.Drains, it => call.Mirror.Book.Map.Contains(call.Horde, NodeId.Read(it.NodeId.Span)));
         HordeCall.Keep(state.Absent, it => call.Mirror.Book.Map.Contains(call.Horde, NodeId.Read(it.NodeId.Span)));

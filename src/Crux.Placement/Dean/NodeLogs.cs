@@ -11,7 +11,7 @@ internal static class NodeLogs
 {
     /// <summary>When it follows, it also takes in the instances that start later, from their first line.</summary>
     public static IAsyncEnumerable<LogPart> ReadAsync(NodeContext node, LogRequest request, CancellationToken cancellationToken) =>
-        LogMerge.ReadAsync(SourcesAsync(node, request, cancellationToken), inTurn: !request.Follow, cancellationToken);
+        LogMerge.ReadAsync(SourcesAsync(node, request, cancellationToken), atOnce: request.Follow ? LogMerge.All : 1, cancellationToken);
 
     private static async IAsyncEnumerable<IAsyncEnumerable<LogPart>> SourcesAsync(NodeContext node, LogRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -19,6 +19,7 @@ internal static class NodeLogs
         await foreach (var statuses in node.Get<IPicket>().WatchAsync(cancellationToken))
         {
             var matching = statuses.Where(status => request.Service == status.Instance || request.Service == ServiceNames.ApiOf(status.Instance)).ToList();
+            matching.RemoveAll(status => request.HasIndex && status.Index != request.Index);
             foreach (var status in matching.OrderBy(status => status.Index).ThenBy(status => status.StartedUnixMs))
             {
                 if (seen is null ? request.IncludeStopped || status.Phase != InstancePhase.Stopped : !seen.Contains(status.Id))

@@ -3,84 +3,118 @@ using System.Runtime.CompilerServices;
 using Crux.Node.Systems;
 using Crux.Placement.Dean;
 using Crux.Scheduling;
-using Grpc.Core;
 
 namespace Crux.Placement.Operations;
 
 /// <summary>Collects one service's logs from the nodes that run it, for one call of <c>crux logs</c>.</summary>
-internal sealed class FlockLogs(NodeContext node, LogRequest request)
+internal sealed class FlockLogs(NodeContext node, LogConnections connections, LogRequest request)
 {
-    /// <summary>The most nodes read at once. A node keeps only 64 channels to others.</summary>
-    private const int MaxNodes = 32;
+    /// <summary>The nodes that are read at once without following. The others wait for their turn.</summary>
+    private const int MaxReadAtOnce = 32;
+
+    /// <summary>The nodes that are followed, each of which takes a connection. A warning names the instances on the others.</summary>
+    private const int MaxFollowed = 256;
 
     /// <summary>How often a reader that follows looks for instances on further nodes.</summary>
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(2);
 
-    private readonly ConcurrentDictionary<NodeId, bool> _open = [];
+    private readonly PeerKeys _keys = new(node.View, node.Peers, node.Clock.Time);
 
-    public IAsyncEnumerable<LogPart> ReadAsync(CancellationToken cancellationToken) => LogMerge.ReadAsync(SourcesAsync(CancellationToken.None), inTurn: !request.Follow, cancellationToken);
+    /// <summary>The nodes that are followed. Completing a node's task ends that.</summary>
+    private readonly ConcurrentDictionary<NodeId, TaskCompletionSource> _open = [];
+
+    public IAsyncEnumerable<LogPart> ReadAsync(CancellationToken cancellationToken) =>
+        LogMerge.ReadAsync(SourcesAsync(CancellationToken.None), request.Follow ? LogMerge.All : MaxReadAtOnce, cancellationToken);
+
+    private static IAsyncEnumerable<LogPart> Warning(string text) => new[] { new LogPart { Warning = text } }.ToAsyncEnumerable();
 
     private async IAsyncEnumerable<IAsyncEnumerable<LogPart>> SourcesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var state = await LookAsync(includeStopped: true, cancellationToken);
         if (state.Instances.Count == 0 && (state.Services.Count == 0 || !request.Follow))
-            throw PlacementFault.Refused($"No instance of '{request.Service}' is known{(request.Node.Length > 0 ? $" on {request.Node}" : "")}. {state.Unavailable} See 'crux ps --all'.".Replace("  ", " ", StringComparison.Ordinal));
+        {
+            var name = request.HasIndex ? $"{request.Service}.{request.Index}" : request.Service;
+            var unknown = $"No instance of '{name}' is known{(request.Node.Length > 0 ? $" on {request.Node}" : "")}. {state.Unavailable}";
+            throw PlacementFault.Refused($"{unknown.TrimEnd()} See 'crux ps --all'.");
+        }
         // If nothing runs, the operator wants to know what the stopped ones said.
         request.IncludeStopped |= state.Instances.Count > 0 && state.Instances.All(instance => instance.State == InstanceStates.Stopped);
-        var nodes = NodesOf(state.Instances.Where(instance => request.IncludeStopped || instance.State != InstanceStates.Stopped));
+        var instances = state.Instances.Where(instance => request.IncludeStopped || instance.State != InstanceStates.Stopped).ToList();
         if (state.Unavailable.Length > 0)
             yield return Warning($"Only this node's instances are shown. {state.Unavailable}");
-        if (nodes.Count > MaxNodes)
-            yield return Warning($"Only {MaxNodes} of {nodes.Count} nodes are shown. Choose one with --node.");
-        while (true)
+        await foreach (var source in request.Follow ? FollowAsync(instances, cancellationToken) : ListOnce(instances).ToAsyncEnumerable())
+            yield return source;
+    }
+
+    private IEnumerable<IAsyncEnumerable<LogPart>> ListOnce(List<InstanceState> instances)
+    {
+        var onePerNode = instances.OrderBy(instance => instance.Status.Index).DistinctBy(instance => instance.NodeId);
+        foreach (var batch in onePerNode.Chunk(MaxReadAtOnce))
         {
-            foreach (var instance in nodes.Take(MaxNodes).Where(instance => _open.Count < MaxNodes && _open.TryAdd(NodeId.Read(instance.NodeId.Span), true)))
-                yield return ReadNodeAsync(NodeId.Read(instance.NodeId.Span), instance.Node, CancellationToken.None);
-            if (!request.Follow)
-                yield break;
-            await Task.Delay(LookPeriod, node.Clock.Time, cancellationToken);
-            nodes = NodesOf((await LookAsync(includeStopped: false, cancellationToken)).Instances.Where(instance => instance.State != InstanceStates.Unknown));
+            _keys.Seek(batch);
+            foreach (var instance in batch)
+                yield return ReadNodeAsync(instance, CancellationToken.None);
         }
     }
 
-    private static List<InstanceState> NodesOf(IEnumerable<InstanceState> instances) => [.. instances.OrderBy(instance => instance.Status.Index).DistinctBy(instance => instance.NodeId)];
+    private async IAsyncEnumerable<IAsyncEnumerable<LogPart>> FollowAsync(
+        List<InstanceState> instances, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var followed = new FollowedNodes(MaxFollowed);
+        var isComplete = true;
+        while (true)
+        {
+            var step = followed.Choose(instances, [.. _open.Keys], isComplete);
+            foreach (var warning in step.Warnings)
+                yield return Warning(warning);
+            foreach (var id in step.Close)
+            {
+                if (_open.TryRemove(id, out var closed))
+                    closed.SetResult();
+            }
+            _keys.Seek(step.Open);
+            foreach (var instance in step.Open)
+            {
+                var closed = _open[FollowedNodes.NodeOf(instance)] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                yield return FollowNodeAsync(instance, closed, CancellationToken.None);
+            }
 
-    private static IAsyncEnumerable<LogPart> Warning(string text) => new[] { new LogPart { Warning = text } }.ToAsyncEnumerable();
+            await Task.Delay(LookPeriod, node.Clock.Time, cancellationToken);
+            var state = await LookAsync(includeStopped: false, cancellationToken);
+            instances = [.. state.Instances.Where(instance => instance.State != InstanceStates.Unknown)];
+            isComplete = (state.Unavailable + state.Holding).Length == 0;
+        }
+    }
 
-    private Task<PlacementState> LookAsync(bool includeStopped, CancellationToken cancellationToken) =>
-        new ProctorQueries(node).GetStateAsync(new StateRequest { Service = request.Service, Node = request.Node, IncludeStopped = includeStopped }, cancellationToken);
+    private async Task<PlacementState> LookAsync(bool includeStopped, CancellationToken cancellationToken)
+    {
+        var wanted = new StateRequest { Service = request.Service, Node = request.Node, IncludeStopped = includeStopped };
+        if (request.HasIndex)
+            wanted.Index = request.Index;
+        var state = await new ProctorQueries(node).GetStateAsync(wanted, cancellationToken);
+        // A leader of release 0.2.0 sends all indexes.
+        var instances = state.Instances.Where(instance => !request.HasIndex || instance.Status.Index == request.Index).ToList();
+        state.Instances.Clear();
+        state.Instances.AddRange(instances);
+        return state;
+    }
 
-    private async IAsyncEnumerable<LogPart> ReadNodeAsync(NodeId id, string name, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private IAsyncEnumerable<LogPart> ReadNodeAsync(InstanceState instance, CancellationToken cancellationToken) =>
+        FollowedNodes.NodeOf(instance) == node.Facts.Id
+            ? NodeLogs.ReadAsync(node, request, cancellationToken)
+            : new PeerLogs(node.View, _keys, connections).ReadAsync(instance, request, cancellationToken);
+
+    private async IAsyncEnumerable<LogPart> FollowNodeAsync(
+        InstanceState instance, TaskCompletionSource closed, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         try
         {
-            await foreach (var part in id == node.Facts.Id ? NodeLogs.ReadAsync(node, request, cancellationToken) : ReadPeerAsync(id, name, cancellationToken))
+            await foreach (var part in LogMerge.UntilAsync(ReadNodeAsync(instance, CancellationToken.None), closed.Task, cancellationToken))
                 yield return part;
         }
         finally
         {
-            _open.TryRemove(id, out _);
-        }
-    }
-
-    private async IAsyncEnumerable<LogPart> ReadPeerAsync(NodeId id, string name, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        if (node.View.Current.MayBeUnnamed(id))
-            await node.Orders.MeetEverybodyAsync(cancellationToken);
-        var away = new IOException($"{name} can't be reached, so its logs are missing. See 'crux doctor {name}'.");
-        using var call = new DeanPeers.DeanPeersClient(node.Peers.Connect(node.View.Current.Find(id) ?? throw away)).ReadLogs(request, cancellationToken: cancellationToken);
-        while (true)
-        {
-            try
-            {
-                if (!await call.ResponseStream.MoveNext(cancellationToken))
-                    break;
-            }
-            catch (RpcException) when (!cancellationToken.IsCancellationRequested)
-            {
-                throw away;
-            }
-            yield return call.ResponseStream.Current;
+            _open.TryRemove(KeyValuePair.Create(FollowedNodes.NodeOf(instance), closed));
         }
     }
 }

@@ -7,7 +7,7 @@ using Grpc.Core;
 namespace Crux.Placement.Operations;
 
 /// <summary>What <c>crux</c> calls on any node.</summary>
-internal sealed class PlacementsService(NodeContext node, IntentReader reader) : Placements.PlacementsBase
+internal sealed class PlacementsService(NodeContext node, IntentReader reader, LogConnections logConnections) : Placements.PlacementsBase
 {
     private readonly IntentWriter _intent = new(node, reader);
     private readonly ListWriter _lists = new(node, reader);
@@ -74,7 +74,7 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader) :
 
     public override async Task GetState(StateRequest request, IServerStreamWriter<PlacementState> responseStream, ServerCallContext context)
     {
-        foreach (var part in StateParts.Split(await _proctor.GetStateAsync(request, context.CancellationToken)))
+        await foreach (var part in _proctor.RelayStateAsync(request, context.CancellationToken))
             await responseStream.WriteAsync(part, context.CancellationToken);
     }
 
@@ -82,7 +82,7 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader) :
     {
         if (request.Service.Length == 0)
             throw PlacementFault.Refused("Name a service; 'crux ps' lists them.");
-        await foreach (var part in new FlockLogs(node, request).ReadAsync(context.CancellationToken))
+        await foreach (var part in new FlockLogs(node, logConnections, request).ReadAsync(context.CancellationToken))
             await responseStream.WriteAsync(part, context.CancellationToken);
     }
 }

@@ -1,6 +1,8 @@
+using System.Runtime.CompilerServices;
 using Crux.Node.Systems;
 using Crux.Placement.Dean;
 using Crux.Scheduling;
+using Crux.Scheduling.Proctor;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -15,24 +17,24 @@ internal sealed class ProctorQueries(NodeContext node)
     /// <summary>Proctor's state, or else this node's own instances and the reason.</summary>
     public async Task<PlacementState> GetStateAsync(StateRequest request, CancellationToken cancellationToken, TimeSpan? within = null)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(within ?? FirstAnswerLimit);
         try
         {
-            using var call = (await ConnectAsync(cancellationToken)).GetState(request, cancellationToken: limit.Token);
             var state = new PlacementState();
-            await foreach (var part in call.ResponseStream.ReadAllAsync(limit.Token))
-            {
-                limit.CancelAfter(Timeout.InfiniteTimeSpan);
+            await foreach (var part in ReadPartsAsync(request, within ?? FirstAnswerLimit, cancellationToken))
                 state.MergeFrom(part);
-            }
             return state;
         }
         catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
         {
-            return new PlacementState { Unavailable = Explain(problem), Instances = { node.Get<DeanSystem>().Instances.Where(instance => InstanceStates.Matches(request, instance)) } };
+            return DescribeOwn(request, problem).Merge();
         }
     }
+
+    /// <summary>The same in parts, each passed on as it arrives.</summary>
+    /// <exception cref="RpcException">Aborted, if proctor stops answering after the first part.</exception>
+    public IAsyncEnumerable<PlacementState> RelayStateAsync(StateRequest request, CancellationToken cancellationToken) =>
+        StateParts.RelayAsync(
+            ReadPartsAsync(request, FirstAnswerLimit, cancellationToken), problem => DescribeOwn(request, problem), cancellationToken);
 
     public async Task<PreviewReply> PreviewAsync(PreviewRequest request, CancellationToken cancellationToken)
     {
@@ -69,6 +71,25 @@ internal sealed class ProctorQueries(NodeContext node)
         RpcException { StatusCode: StatusCode.Unimplemented } => "The flock's leader runs a fulcrum that has no proctor. Upgrade it; 'crux leader' names it.",
         _ => "Proctor did not answer. It runs on the flock's leader; see 'crux leader'.",
     };
+
+    private StateAnswer DescribeOwn(StateRequest request, Exception problem)
+    {
+        var instances = node.Get<DeanSystem>().Instances.Where(instance => InstanceStates.Matches(request, instance));
+        return new StateAnswer(new PlacementState { Unavailable = Explain(problem) }, Services: [], [.. instances], Volumes: []);
+    }
+
+    private async IAsyncEnumerable<PlacementState> ReadPartsAsync(
+        StateRequest request, TimeSpan firstWithin, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(firstWithin);
+        using var call = (await ConnectAsync(cancellationToken)).GetState(request, cancellationToken: limit.Token);
+        await foreach (var part in call.ResponseStream.ReadAllAsync(limit.Token))
+        {
+            limit.CancelAfter(Timeout.InfiniteTimeSpan);
+            yield return part;
+        }
+    }
 
     private async Task<ProctorPeers.ProctorPeersClient> ConnectAsync(CancellationToken cancellationToken)
     {

@@ -12,7 +12,7 @@ namespace Crux.Placement.Proctor;
 public sealed class PlacementView(NodeContext node)
 {
     /// <summary>Proctor's state if it runs on this node, and else null.</summary>
-    public PlacementState? FindState(StateRequest request) => node.Get<ProctorSystem>().FindDriver()?.GetState(request);
+    public PlacementState? FindState(StateRequest request) => node.Get<ProctorSystem>().FindDriver()?.GetState(request).Merge();
 
     /// <summary>Proctor's state, or else this node's own instances and the reason.</summary>
     public async Task<PlacementState> GetStateAsync(StateRequest request, CancellationToken cancellationToken) =>

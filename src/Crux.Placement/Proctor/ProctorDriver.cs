@@ -77,10 +77,10 @@ internal sealed class ProctorDriver
         }
     }
 
-    public PlacementState GetState(StateRequest request)
+    public StateAnswer GetState(StateRequest request)
     {
-        var state = StateView.Of(Deans.Snapshot, request);
-        state.SnapshotAgeMs = (long)(_node.Clock.Now() - new Instant(Volatile.Read(ref _lastLookTicks))).TotalMilliseconds;
+        var state = StateView.Read(Deans.Snapshot, request);
+        state.Head.SnapshotAgeMs = (long)(_node.Clock.Now() - new Instant(Volatile.Read(ref _lastLookTicks))).TotalMilliseconds;
         return state;
     }
 

@@ -27,7 +27,8 @@ internal sealed class ProctorPeersService(ProctorSystem proctor) : ProctorPeers.
             await responseStream.WriteAsync(part, context.CancellationToken);
     }
 
-    public override async Task<PreviewReply> Preview(PreviewRequest request, ServerCallContext context) => await (await proctor.GetDriverAsync(context.CancellationToken)).PreviewAsync(request);
+    public override async Task<PreviewReply> Preview(PreviewRequest request, ServerCallContext context) =>
+        PreviewSize.Fit(await (await proctor.GetDriverAsync(context.CancellationToken)).PreviewAsync(request));
 
     public override async Task<StopReply> CheckStops(StopQuery request, ServerCallContext context) =>
         await (await proctor.GetDriverAsync(context.CancellationToken)).CheckStopsAsync(request);

@@ -31,6 +31,7 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
 
     private readonly IGroupInfo _store = node.Get<IGroupInfo>();
     private readonly IntentReader _intent = new(node);
+    private readonly LogConnections _logConnections = new(node.Peers);
     private readonly PlacementReporter _reporter = new(node.Loggers);
     private readonly Latest<Term> _term = new(new Term(null, Standing.Idle));
 
@@ -54,7 +55,8 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
     public Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) =>
         ProctorFindings.ListAsync(node, cancellationToken);
 
-    public void AddServices(IServiceCollection services) => services.AddSingleton(this).AddSingleton(_intent).AddGrpc()
+    public void AddServices(IServiceCollection services) => services.AddSingleton(this).AddSingleton(_intent)
+        .AddSingleton(_logConnections).AddGrpc()
         .AddServiceOptions<ProctorPeersService>(options => options.MaxReceiveMessageSize = MaxMessageBytes);
 
     public void MapOperatorServices(IEndpointRouteBuilder routes)

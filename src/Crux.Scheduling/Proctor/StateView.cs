@@ -1,6 +1,4 @@
-using Crux.Intent;
 using Crux.Intent.Snapshots;
-using Crux.Picket;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
@@ -11,14 +9,16 @@ namespace Crux.Scheduling.Proctor;
 /// <summary>Describes a snapshot for <c>crux ps</c>, <c>crux why</c> and the commands that wait.</summary>
 internal static class StateView
 {
-    public static PlacementState Of(ProctorSnapshot snapshot, StateRequest request)
+    /// <summary>The whole answer in one message.</summary>
+    public static PlacementState Of(ProctorSnapshot snapshot, StateRequest request) => Read(snapshot, request).Merge();
+
+    /// <summary>The answer, whose services, instances and volumes are described only as they are read.</summary>
+    public static StateAnswer Read(ProctorSnapshot snapshot, StateRequest request)
     {
         var situation = snapshot.Situation;
-        var outcomes = Candidates(snapshot, request).Where(outcome => Matches(outcome, request)).ToList();
-        var planned = outcomes.Where(outcome => outcome.Plan is not null);
-        var instances = RecordsFor(situation.Book, request).Select(record => Describe(record, snapshot));
-        var awaited = snapshot.Awaited.Select(it => it.Node).ToHashSet();
-        return new PlacementState
+        var selection = new StateSelection(snapshot, request);
+        var outcomes = selection.Outcomes().ToList();
+        var head = new PlacementState
         {
             // A request that can't be stored must not keep those waiting who ask about other services.
             Revision = outcomes.Exists(outcome => outcome.HasRequest) ? snapshot.TakenRevision : snapshot.PlannedRevision,
@@ -26,13 +26,22 @@ internal static class StateView
             Hold = snapshot.Hold?.Clone(),
             StoreProblem = snapshot.StoreProblem,
             Nodes = (uint)situation.Book.Nodes.Count,
-            Absent = { situation.Absent.Select(it => Describe(it, awaited.Contains(it.Node), request.List)) },
-            Volumes = { request.IncludeVolumes ? situation.Names.SelectMany(name => situation.VolumesOf(name).Describe()) : [] },
+            Absent = { request.IncludeAbsent ? DescribeAbsent(snapshot, request.List) : [] },
             Rebalancing = situation.Intent.Rebalance != 0,
-            Drains = { situation.Intent.Drains.Select(it => DescribeDrain(it.Key, it.Value, situation.Book)) },
-            Services = { planned.Select(outcome => Describe(outcome, situation.Intent, withHistory: request.Service.Length > 0)) },
-            Instances = { instances.Where(instance => InstanceStates.Matches(request, instance)) },
+            Drains = { request.OnlyRefusal ? [] : situation.Intent.Drains.Select(it => DescribeDrain(it.Key, it.Value, situation.Book)) },
+            IsOrdered = request.SummarizeAbove <= 0,
         };
+        var planned = outcomes.Where(outcome => outcome.Plan is not null);
+        if (request.OnlyRefusal)
+            planned = planned.Where(outcome => outcome.Versions!.Record is { Refusal.Length: > 0 }).Take(1);
+        var rows = selection.Instances();
+        if (request.SummarizeAbove > 0)
+            rows = InstanceSummary.Summarize(rows, row => row.Facts, request, head);
+        return new StateAnswer(
+            head,
+            planned.Select(outcome => Describe(outcome, situation.Intent, withHistory: request.Service.Length > 0)),
+            rows.Select(row => row.Describe()),
+            request.IncludeVolumes ? DescribeVolumes(situation) : []);
     }
 
     private static string HoldingOf(Situation situation, string horde)
@@ -44,30 +53,14 @@ internal static class StateView
             : "";
     }
 
-    private static IEnumerable<ServiceOutcome> Candidates(ProctorSnapshot snapshot, StateRequest request) => request switch
+    private static IEnumerable<VolumeState> DescribeVolumes(Situation situation) => situation.Names
+        .Where(name => situation.Intent.VolumeIds.ContainsKey(name) || situation.Book.VolumesOf(name).Any())
+        .SelectMany(name => situation.VolumesOf(name).Describe());
+
+    private static IEnumerable<AbsentNode> DescribeAbsent(ProctorSnapshot snapshot, string list)
     {
-        { OnlySummary: true } => [],
-        { Service: "" } => snapshot.Outcomes.Values,
-        _ => NamesOf(request).Select(snapshot.Outcomes.GetValueOrDefault).OfType<ServiceOutcome>(),
-    };
-
-    // The request may name an instance.
-    private static IEnumerable<string> NamesOf(StateRequest request) =>
-        new[] { request.Service, ServiceNames.ApiOf(request.Service) }.Distinct();
-
-    private static bool Matches(ServiceOutcome outcome, StateRequest request) =>
-        (outcome.Versions?.Effective ?? outcome.Versions?.Requested) is { } service
-        && (request.Service.Length == 0 || request.Service == service.Name || request.Service == service.Instance)
-        && ServiceNames.IsIn(request.Horde, service.Name)
-        && (request.List.Length == 0 || request.List == service.List || request.List == outcome.Versions!.Listed.List);
-
-    private static IEnumerable<InstanceRecord> RecordsFor(NodeBook book, StateRequest request)
-    {
-        // The instances of the nodes' own lists have the empty name.
-        var records = request.OnlySummary ? []
-            : request.Service.Length == 0 ? book.Nodes.Values.SelectMany(node => node.Instances.Values)
-            : NamesOf(request).Append("").SelectMany(book.RecordsOf);
-        return records.Where(record => record.Report is null or { Refusal: "" } or { Local: true });
+        var awaited = snapshot.Awaited.Select(it => it.Node).ToHashSet();
+        return snapshot.Situation.Absent.Select(it => Describe(it, awaited.Contains(it.Node), list));
     }
 
     private static ByteString BytesOf(NodeId node) => ByteString.CopyFrom(node.ToArray());
@@ -108,24 +101,5 @@ internal static class StateView
             RefusedChange = record?.Refusal ?? "",
             Rollout = outcome.Rollout is { } rollout ? new RolloutState(rollout) { History = { withHistory ? record!.History : [] } } : null,
         };
-    }
-
-    private static InstanceState Describe(InstanceRecord record, ProctorSnapshot snapshot)
-    {
-        var node = snapshot.Situation.Book.Nodes[record.Node];
-        var outcome = snapshot.Outcomes.GetValueOrDefault(record.Service);
-        var service = outcome?.Versions?.Effective;
-        var report = record.Report ?? new InstanceReport
-        {
-            Assignment = record.Assignment,
-            Status = new InstanceStatus { Id = record.Id, Index = record.Assignment!.Index, Instance = service?.Instance ?? record.Service },
-        };
-        var instance = InstanceStates.Describe(node.Id, node.Inventory, report);
-        if (node.AwaySince is not null && instance.State != InstanceStates.Stopped)
-            instance.State = InstanceStates.Unknown;
-        instance.List = service?.List ?? record.Origin?.List ?? instance.List;
-        instance.Outdated = !report.Local && (record.Assignment is null || outcome?.Outdated.Contains(record.Id) == true);
-        instance.OutOfPlace = outcome?.OutOfPlace.GetValueOrDefault(record.Id) ?? "";
-        return instance;
     }
 }

@@ -84,7 +84,8 @@ public sealed class ScopeTests(HordeFlock flock) : IClassFixture<HordeFlock>
     private static IMessage Request(MessageDescriptor type, string name)
     {
         var message = type.Parser.ParseFrom([]);
-        foreach (var field in type.Fields.InFieldNumberOrder().Where(field => !field.IsRepeated && field.Name is not ("set_level" or "node" or "version" or "grep")))
+        foreach (var field in type.Fields.InFieldNumberOrder()
+            .Where(field => !field.IsRepeated && field.Name is not ("set_level" or "node" or "version" or "grep" or "index")))
         {
             if (field.FieldType switch { FieldType.String => name, FieldType.Message => Request(field.MessageType, name), FieldType.Enum => 2, FieldType.Int32 => 500, _ => default(object) } is { } value)
                 field.Accessor.SetValue(message, value);

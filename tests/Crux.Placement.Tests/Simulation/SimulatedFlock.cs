@@ -59,7 +59,7 @@ internal sealed class SimulatedFlock
     /// <summary>Checked after every step.</summary>
     public Action Invariant { get; set; } = () => { };
 
-    public PlacementState State => StateView.Of(Proctor.Snapshot, new StateRequest());
+    public PlacementState State => StateView.Of(Proctor.Snapshot, new StateRequest { IncludeAbsent = true });
 
     /// <summary>Of the service web1.</summary>
     public RolloutState Rollout => Proctor.Snapshot.Outcomes.GetValueOrDefault("web1")?.Rollout!;

@@ -85,7 +85,7 @@ export function instanceTable(overview, usage) {
       Ports: it => Object.entries(it.status.ports).map(([name, port]) => `${name} ${port}`).join(', ') || '–',
       Restarts: it => it.status.restarts,
     }, 'Crux runs no instance here.'),
-    instances > state.instances.length && empty(`These are ${state.instances.length} of ${number(instances)}, failing ones first. 'crux ps' lists all.`),
+    instances > state.instances.length && empty(`These are ${state.instances.length} of ${number(instances)}, failing ones first. 'crux ps --instances' lists all.`),
   ]));
 }
 

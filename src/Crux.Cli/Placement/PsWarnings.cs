@@ -1,0 +1,63 @@
+using Crux.Intent;
+using Crux.Scheduling;
+
+namespace Crux.Cli.Placement;
+
+/// <summary>Collects the warnings of <c>crux ps</c> from the parts of an answer, without keeping their instances.</summary>
+internal sealed class PsWarnings
+{
+    /// <summary>Further warnings about services are only counted, unless all are asked for.</summary>
+    private const int MaxOfServices = 20;
+
+    private readonly SortedDictionary<string, int> _outOfPlace = new(StringComparer.Ordinal);
+    private readonly List<string> _ofServices = [];
+    private PlacementState? _head;
+
+    public void Add(PlacementState part)
+    {
+        _head ??= part;
+        // A summary may lack the instances, but its tallies count them.
+        var strays = _head.Total is null
+            ? part.Instances.Where(it => it.OutOfPlace.Length > 0).CountBy(it => it.Name)
+            : part.ServiceTallies.Where(it => it.OutOfPlace > 0).Select(it => KeyValuePair.Create(it.Name, it.OutOfPlace));
+        foreach (var (name, count) in strays)
+            _outOfPlace[name] = _outOfPlace.GetValueOrDefault(name) + count;
+        _ofServices.AddRange(part.Services.SelectMany(Of));
+    }
+
+    public List<string> List(bool isBounded)
+    {
+        var head = _head ?? new PlacementState();
+        var ofServices = _outOfPlace
+            .Select(it => $"{it.Key} has {PlacementText.Count(it.Value, "instance")} out of place. See 'crux why {it.Key}'.")
+            .Concat(_ofServices).ToList();
+        var shown = isBounded ? MaxOfServices : int.MaxValue;
+        List<string> warnings =
+        [
+            head.Unavailable.Length > 0 ? $"Only this node's instances are shown. {head.Unavailable}" : head.Holding,
+            .. PlacementText.ProctorWarnings(head),
+            .. ofServices.Take(shown),
+        ];
+        if (ofServices.Count > shown)
+            warnings.Add($"{PlacementText.Count(ofServices.Count - shown, "more warning")} about services. Add --instances to see all.");
+        var drained = head.Drains.Select(drain => drain.Node).ToList();
+        var names = isBounded ? PlacementText.Names(drained) : string.Join(", ", drained);
+        if (drained.Count > 0)
+            warnings.Add($"Draining: {names}. 'crux node undrain NODE' ends that.");
+        return warnings.FindAll(warning => warning.Length > 0);
+    }
+
+    private static IEnumerable<string> Of(ServiceState service)
+    {
+        var why = $"See 'crux why {service.Name}'.";
+        var wanted = PlacementText.Count(service.Wanted, "instance");
+        if (RolloutText.Refusal(service) is { } refusal)
+            yield return refusal;
+        if (service.Rollout?.Summary.Phase is RolloutPhase.Reverting or RolloutPhase.Reverted)
+            yield return $"The last update of {service.Name} was reverted. See 'crux update status {service.Name}'.";
+        if (service.Unplaced > 0)
+            yield return $"No node can take {service.Unplaced} of the {wanted} of {service.Name}. {why}";
+        else if (service.WaitsFor.Length > 0)
+            yield return $"{service.Name} waits for {service.WaitsFor.TrimEnd('.')}. {why}";
+    }
+}
