@@ -73,6 +73,8 @@ public sealed class OperatorPathTests
         Assert.All(hellos, it => Assert.Contains($"{it.Node} | got $(touch pwned); *\n", logs));
         Assert.All(hellos, it => Assert.Contains($"{it.Node} | got {it.Ports["http"]}\n", logs));
         Assert.Contains("| got `id` $HOME 'a b'\n", logs);
+        Assert.StartsWith("hello1.2 ", await flock.CruxAsync("logs", "hello1.2"));
+        Assert.Contains("No instance of 'hello1.700' is known", await flock.CruxAsync(5, "logs", "hello1.700"));
         await flock.UntilAsync(["services"], output => output.Split("hello1_1").Length == 4 && output.Split("galumph2_3").Length == 3);
         await flock.UntilAsync(["health"], output => output.Contains("idle1"));
         Assert.Matches(@"(?s)info +done.*pastiche +done.*picket +done.*dean +done.*lists +(done|idle)", await flock.CruxAsync("boot"));
