@@ -14,15 +14,16 @@ internal static class Loops
         await first;
     }
 
-    /// <summary>Ends when the group's view is as <paramref name="holds"/> asks.</summary>
-    public static async Task WhenAsync(this IGroupView view, Func<GroupSnapshot, bool> holds, CancellationToken cancellationToken)
+    /// <summary>Returns the group's view once it is as <paramref name="holds"/> asks.</summary>
+    public static async Task<GroupSnapshot> WhenAsync(
+        this IGroupView view, Func<GroupSnapshot, bool> holds, CancellationToken cancellationToken)
     {
         await foreach (var snapshot in view.WatchAsync(cancellationToken))
         {
             if (holds(snapshot))
-                return;
+                return snapshot;
         }
         // The view ends when the node stops.
-        await Task.Delay(Timeout.InfiniteTimeSpan, cancellationToken);
+        return await new TaskCompletionSource<GroupSnapshot>().Task.WaitAsync(cancellationToken);
     }
 }

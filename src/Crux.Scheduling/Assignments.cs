@@ -27,10 +27,4 @@ internal static class Assignments
         && report.Views.Equals(other.Views) && report.Followed.Equals(other.Followed)
         && report.Fetched.Equals(other.Fetched) && report.Prepared.Equals(other.Prepared)
         && (report.Epoch, report.StoreId, report.Level, report.Restarted) == (other.Epoch, other.StoreId, other.Level, other.Restarted);
-
-    extension(Assignment assignment)
-    {
-        /// <summary>The id under which picket runs it: <c>web1.0.3-17</c>.</summary>
-        public string Id => $"{assignment.Service}.{assignment.Index}.{assignment.Epoch}-{assignment.Serial}";
-    }
 }

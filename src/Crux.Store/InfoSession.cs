@@ -1,4 +1,5 @@
 using Crux.Node.Systems;
+using Crux.Services;
 using Crux.Store.Calls;
 using Crux.Store.Discovery;
 using Crux.Store.Keepers;
@@ -14,6 +15,7 @@ namespace Crux.Store;
 internal sealed class InfoSession : IInfoBackend
 {
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(50), LeaderPause = TimeSpan.FromSeconds(1), IdlePause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan SearchPausePerMember = TimeSpan.FromMilliseconds(20);
 
     private readonly NodeContext _context;
     private readonly GroupInfoOptions _options;
@@ -127,7 +129,7 @@ internal sealed class InfoSession : IInfoBackend
     public Location Locate(Location? known)
     {
         Learn(known);
-        return new Location { Birth = Births.Birth, Roster = Births.Roster, Leader = Keeper.View.Leader };
+        return new Location { Birth = Births.Birth, Roster = Births.Roster, Leader = Keeper.View.Leader ?? FindUsedLeader() };
     }
 
     public async Task<Agreement> AgreeAsync(Proposal proposal, CancellationToken cancellationToken) =>
@@ -189,6 +191,9 @@ internal sealed class InfoSession : IInfoBackend
             replica.Raft.Receive(now, message);
     };
 
+    // Proctor's watch keeps this up to date on the flock's leader. On any other node it may be arbitrarily old.
+    private Keeper? FindUsedLeader() => Peers.View is var view && view.Leader == view.Self && Keeper.View.Replica == 0 ? Locator.Leader : null;
+
     private async Task MaintainAsync()
     {
         while (true)
@@ -226,13 +231,15 @@ internal sealed class InfoSession : IInfoBackend
     }
 
     // The pause grows with the flock, so that all nodes together ask about a hundred times a second at most.
+    // A node that knows no store yet asks more often, because it can run nothing until it does.
     private async Task SearchAsync(TimeSpan pause)
     {
         if (_context.Clock.Now() < _searchAt)
             return;
         await Locator.SearchAsync(Ended);
         var view = Peers.View;
-        _searchAt = _context.Clock.Now() + (pause / 2) + (view.Voters.Contains(view.Self) ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Random.Shared.Next(20 * view.Size)));
+        var spread = Births.Birth is null ? Stagger.SpreadOf(view) : SearchPausePerMember * view.Size;
+        _searchAt = _context.Clock.Now() + (pause / 2) + (view.Voters.Contains(view.Self) ? TimeSpan.Zero : spread * Random.Shared.NextDouble());
     }
 
     private async Task FollowViewAsync()

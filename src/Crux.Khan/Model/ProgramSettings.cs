@@ -73,5 +73,5 @@ public sealed record ProgramSettings
     public bool IsInstalled => Image is null && Executable is ['/', ..];
 
     /// <summary>The port numbers that the statement fixes.</summary>
-    public IEnumerable<int> FixedPorts => Ports.Select(port => port.Number).Where(number => number > 0);
+    public IEnumerable<int> FixedPorts => Ports.Any(port => port.Number > 0) ? Ports.Select(port => port.Number).Where(number => number > 0) : [];
 }

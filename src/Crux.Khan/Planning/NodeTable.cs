@@ -6,8 +6,12 @@ namespace Crux.Khan.Planning;
 /// <summary>The nodes of one plan, numbered in the order of their names, and what is reserved on each.</summary>
 internal sealed class NodeTable
 {
+    /// <summary>Further sets are computed each time.</summary>
+    private const int MaxKnownSets = 4_096;
+
     private readonly PlanNode[] _nodes;
     private readonly Dictionary<NodeId, int> _indexes;
+    private readonly Dictionary<string, BitArray> _knownSets = [];
     private readonly long[] _cpuMillis;
     private readonly long[] _memoryBytes;
     private readonly Dictionary<(int Node, int Port), int> _ports = [];
@@ -56,6 +60,15 @@ internal sealed class NodeTable
     public PlanNode this[int node] => _nodes[node];
 
     public NodeTable Copy() => new(this);
+
+    /// <summary>A set that depends only on the nodes' attributes, and that many services may name.</summary>
+    /// <param name="key">The same for equal sets, and only for those.</param>
+    public BitArray Recall(string key, Func<BitArray> compute)
+    {
+        if (_knownSets.TryGetValue(key, out var members))
+            return members;
+        return _knownSets.Count < MaxKnownSets ? _knownSets[key] = compute() : compute();
+    }
 
     public bool Has(NodeId id) => _indexes.ContainsKey(id);
 

@@ -5,9 +5,10 @@ namespace Crux.Khan.Planning;
 /// <summary>Where one service's instances are so far: which nodes can take another, and which of them is best.</summary>
 internal sealed class Occupancy(Service service, NodeTable nodes, SetEvaluator sets)
 {
-    private readonly int[] _onNode = new int[nodes.Count];
+    private readonly Dictionary<int, int> _onNode = [];
     private readonly int[] _onRack = new int[nodes.RackCount];
     private readonly HashSet<(string Key, string Value)> _apartValues = [];
+    private readonly bool _prefers = service.Preferences.Count > 0;
     private int[]? _scores;
 
     public void Add(int node) => Change(node, 1);
@@ -17,11 +18,8 @@ internal sealed class Occupancy(Service service, NodeTable nodes, SetEvaluator s
     /// <summary>Gives the nodes back what this service has taken.</summary>
     public void Release()
     {
-        for (var node = 0; node < _onNode.Length; node++)
-        {
-            if (_onNode[node] != 0)
-                nodes.Reserve(node, service.Program, -_onNode[node]);
-        }
+        foreach (var (node, count) in _onNode)
+            nodes.Reserve(node, service.Program, -count);
     }
 
     /// <summary>The rule that keeps one more instance off a node; null if there is none.</summary>
@@ -29,18 +27,21 @@ internal sealed class Occupancy(Service service, NodeTable nodes, SetEvaluator s
     {
         foreach (var key in service.Apart)
         {
-            if (key == "node" ? _onNode[node] > 0 : _apartValues.Contains((key, nodes[node].ValueOf(key) ?? "")))
+            if (key == "node" ? OnNode(node) > 0 : _apartValues.Contains((key, nodes[node].ValueOf(key) ?? "")))
                 return $"apart {key}";
         }
         return nodes.FindShortage(node, service.Program);
     }
 
     /// <summary>Lower is better: fewest instances of this service, most preferred, fewest of them in the rack, fewest instances of any service.</summary>
-    public (int OnNode, int Dislike, int OnRack, int Load) RankOf(int node) => (_onNode[node], -(_scores ??= Score())[node], _onRack[nodes.RackOf[node]], nodes.Load[node]);
+    public (int OnNode, int Dislike, int OnRack, int Load) RankOf(int node) =>
+        (OnNode(node), _prefers ? -(_scores ??= Score())[node] : 0, _onRack[nodes.RackOf[node]], nodes.Load[node]);
+
+    private int OnNode(int node) => _onRack[nodes.RackOf[node]] > 0 && _onNode.TryGetValue(node, out var count) ? count : 0;
 
     private void Change(int node, int sign)
     {
-        _onNode[node] += sign;
+        _onNode[node] = OnNode(node) + sign;
         _onRack[nodes.RackOf[node]] += sign;
         nodes.Reserve(node, service.Program, sign);
         foreach (var key in service.Apart)

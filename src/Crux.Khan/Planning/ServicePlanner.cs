@@ -7,6 +7,9 @@ internal sealed class ServicePlanner
 {
     private const int MaxVolumesNamed = 10;
 
+    /// <summary>For so few new instances, looking at every node for each of them costs less than building heaps.</summary>
+    private const int MaxScans = 8;
+
     private readonly ServiceInput _input;
     private readonly Service _service;
     private readonly NodeTable _nodes;
@@ -42,7 +45,7 @@ internal sealed class ServicePlanner
 
     /// <summary>The nodes that may get a new instance.</summary>
     private IEnumerable<int> Candidates =>
-        Enumerable.Range(0, _nodes.Count).Where(node => _allowed.Contains(node) && !_refusals.ContainsKey(node));
+        Enumerable.Range(0, _nodes.Count).Where(IsCandidate);
 
     /// <summary>
     /// Whether any indexes will do. When a lost node shrinks a percentage, the instances that are left then simply stay.
@@ -110,14 +113,35 @@ internal sealed class ServicePlanner
             foreach (var slot in _input.Present.Where(slot => slot.Index >= _wanted).DistinctBy(slot => slot.Index))
                 _occupancy.Add(_nodes.IndexOf(slot.Node));
         }
-        var picker = new NodePicker(Candidates, _nodes, _occupancy);
+        Func<int?> place = _wanted - _placed.Count <= MaxScans ? PlaceByScan : new NodePicker(Candidates, _nodes, _occupancy).Place;
         foreach (var index in FreeIndexes().TakeWhile(_ => _placed.Count < _wanted))
         {
-            if (_placed.Count >= Room || picker.Place() is not { } node)
+            if (_placed.Count >= Room || place() is not { } node)
                 return;
             _placed[index] = node;
         }
     }
+
+    // It chooses the same node as NodePicker.
+    private int? PlaceByScan()
+    {
+        var best = default(int?);
+        var bestRank = default((int, int, int, int));
+        for (var node = 0; node < _nodes.Count; node++)
+        {
+            var rank = _occupancy.RankOf(node);
+            if ((best is null || rank.CompareTo(bestRank) < 0) && IsCandidate(node) && _occupancy.FindObstacle(node) is null)
+            {
+                best = node;
+                bestRank = rank;
+            }
+        }
+        if (best is not null)
+            _occupancy.Add(best.Value);
+        return best;
+    }
+
+    private bool IsCandidate(int node) => _allowed.Contains(node) && !_refusals.ContainsKey(node);
 
     private void FillEveryNode()
     {

@@ -23,8 +23,9 @@ internal sealed class SetEvaluator(NodeTable nodes, Func<string, IEnumerable<int
         return known[set] = set switch
         {
             NodeSet.Chosen chosen => Filter(node => chosen.Contains(nodes[node].Id)),
-            NodeSet.Label label => Filter(node => nodes[node].ValueOf(label.Key) is not null),
-            NodeSet.Comparison comparison => Filter(node => Holds(comparison, nodes[node].ValueOf(comparison.Key))),
+            NodeSet.Label label => nodes.Recall(label.Key, () => Filter(node => nodes[node].ValueOf(label.Key) is not null)),
+            NodeSet.Comparison comparison =>
+                nodes.Recall(KeyOf(comparison), () => Filter(node => Holds(comparison, nodes[node].ValueOf(comparison.Key)))),
             NodeSet.NodesOf other => Filter(NodesOf(other.Service).ToHashSet().Contains),
             NodeSet.Complement complement => new BitArray(Evaluate(complement.Inner)).Not().And(Active),
             NodeSet.Union union => union.Sets.Aggregate(new BitArray(nodes.Count), (sum, part) => sum.Or(Evaluate(part))),
@@ -49,6 +50,9 @@ internal sealed class SetEvaluator(NodeTable nodes, Func<string, IEnumerable<int
         members.CopyTo(words, 0);
         return words.Sum(int.PopCount);
     }
+
+    private static string KeyOf(NodeSet.Comparison comparison) =>
+        string.Concat(comparison.Values.Prepend(comparison.Operator).Prepend(comparison.Key).Select(part => $" {part.Length}:{part}"));
 
     private static long Apply(long left, char operation, long right) => operation switch
     {

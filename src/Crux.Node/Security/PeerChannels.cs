@@ -28,7 +28,7 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
 
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeId, Peer> _peers = [];
-    private NodeId? _leader;
+    private GroupSnapshot? _view;
     private long _uses;
     private bool _disposed;
 
@@ -64,7 +64,7 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
                 }
                 if (_peers.Count >= MaxChannels)
                 {
-                    var oldest = _peers.Where(pair => pair.Key != _leader).MinBy(pair => pair.Value.LastUse);
+                    var oldest = _peers.Where(pair => pair.Key != _view?.Leader).MinBy(pair => pair.Value.LastUse);
                     evicted = oldest.Value;
                     _peers.Remove(oldest.Key);
                 }
@@ -115,7 +115,7 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
         List<Peer> gone = [];
         lock (_gate)
         {
-            _leader = snapshot.Leader;
+            _view = snapshot;
             foreach (var (id, peer) in _peers)
             {
                 if (snapshot.Find(id)?.Incarnation != peer.Incarnation)
@@ -144,6 +144,7 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
 
     private Peer Open(Member member)
     {
+        var pace = new DialPace();
         var handler = new SocketsHttpHandler
         {
             UseProxy = false,
@@ -154,7 +155,7 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
             KeepAlivePingTimeout = KeepAliveTimeout,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             SslOptions = tls.ClientFor(member.Id),
-            ConnectCallback = (_, cancellation) => ReachAsync(member.Address, cancellation),
+            ConnectCallback = (_, cancellation) => DialAsync(member.Address, pace, cancellation),
         };
         var channel = GrpcChannel.ForAddress($"https://{member.Address}", new GrpcChannelOptions
         {
@@ -163,6 +164,15 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
             MaxReceiveMessageSize = MaxMessageBytes,
         });
         return new Peer(member.Id, member.Incarnation, member.Address, channel, channel.CreateCallInvoker());
+    }
+
+    private async ValueTask<Stream> DialAsync(NetAddress address, DialPace pace, CancellationToken cancellation)
+    {
+        TimeSpan wait;
+        lock (_gate)
+            wait = _view is null ? TimeSpan.Zero : pace.WaitFor(MonotonicClock.System.Now(), _view, Random.Shared.NextDouble());
+        await Task.Delay(wait, cancellation);
+        return await ReachAsync(address, cancellation);
     }
 
     private async ValueTask<Stream> ReachAsync(NetAddress address, CancellationToken cancellation)

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Security.Cryptography;
 using System.Text;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Keys;
@@ -67,11 +66,9 @@ public sealed class SignedDocument
     /// <summary>Why the document is not to be obeyed, as a clause without a full stop; null if an operator with at least the role operate signed it.</summary>
     public string? FindProblem(string kind, string flockId, Func<Id128, OperatorRole> roleOf)
     {
-        if (!OperatorKey.IsPublicKey(SignerKey.Span))
+        if (SignerKeys.Verify(SignerKey.Span, Message(kind, flockId, Body.Span), _signature.Span) is not { } holds)
             return "it has no valid signature";
-        using var key = ECDsa.Create();
-        key.ImportSubjectPublicKeyInfo(SignerKey.Span, out _);
-        if (!key.VerifyData(Message(kind, flockId, Body.Span), _signature.Span, HashAlgorithmName.SHA256))
+        if (!holds)
             return "it has no valid signature for this flock";
         return roleOf(Signer) switch
         {

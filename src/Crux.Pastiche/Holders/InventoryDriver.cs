@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Crux.Pastiche.Cache;
+using Crux.Services;
 
 namespace Crux.Pastiche.Holders;
 
@@ -21,11 +22,14 @@ internal sealed class InventoryDriver(FileStore store, HolderTable table, FileNe
     {
         while (store.Changed.Next is var changed && store.Usage().Count == 0 && !offers)
             await changed.WaitAsync(stopping);
-        while (true)
+        for (var isFirstLeader = true; ;)
         {
-            var leader = LeaderOf(network.View.Current);
+            var current = network.View.Current;
+            var leader = LeaderOf(current);
+            var turn = Stagger.TurnOf(current, isFirstLeader);
+            isFirstLeader &= leader is null || current.Grade != LeaderGrade.Fenced;
             using var term = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-            var reporting = leader is null ? Task.CompletedTask : ReportAsync(leader, term.Token);
+            var reporting = leader is null ? Task.CompletedTask : ReportAsync(leader, turn, term.Token);
             var isReplaced = false;
             try
             {
@@ -43,13 +47,14 @@ internal sealed class InventoryDriver(FileStore store, HolderTable table, FileNe
 
     private static Member? LeaderOf(GroupSnapshot view) => view.Leader is { } id ? view.Find(id) : null;
 
-    private async Task ReportAsync(Member leader, CancellationToken term)
+    private async Task ReportAsync(Member leader, TimeSpan turn, CancellationToken term)
     {
         if (leader.Id == network.SelfId)
         {
             await ReportLocallyAsync(term);
             return;
         }
+        await Task.Delay(turn, network.Time, term);
         for (var retry = FirstRetry; ; retry = TimeSpan.FromTicks(Math.Min(2 * retry.Ticks, LongestRetry.Ticks)))
         {
             var started = network.Time.GetTimestamp();
@@ -63,7 +68,8 @@ internal sealed class InventoryDriver(FileStore store, HolderTable table, FileNe
             }
             if (network.Time.GetElapsedTime(started) > LongestRetry)
                 retry = FirstRetry;
-            await Task.Delay(retry * (0.5 + Random.Shared.NextDouble()), network.Time, term);
+            var pause = (retry * (0.5 + Random.Shared.NextDouble())) + Stagger.RetryDelayOf(network.View.Current);
+            await Task.Delay(pause, network.Time, term);
         }
     }
 

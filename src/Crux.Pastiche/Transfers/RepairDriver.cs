@@ -1,4 +1,5 @@
 using Crux.Pastiche.Holders;
+using Crux.Services;
 
 namespace Crux.Pastiche.Transfers;
 
@@ -33,7 +34,8 @@ internal sealed class RepairDriver(HolderTable table, Fetcher fetcher, FileNetwo
                 await Task.Delay(delay / MaxBackoff, network.Time, stopping);
                 continue;
             }
-            await Task.Delay(delay * backoff, network.Time, stopping);
+            // The nodes of a large flock report to a new leader one after another.
+            await Task.Delay((delay * backoff) + Stagger.SpreadOf(network.View.Current), network.Time, stopping);
             var isDone = await RepairAsync([.. ListScarce().Where(file => before.Contains(file.Checksum))], stopping);
             backoff = isDone ? 1 : Math.Min(2 * backoff, MaxBackoff);
         }

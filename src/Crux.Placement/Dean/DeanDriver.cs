@@ -31,6 +31,9 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
     /// <summary>Why the share is not on disk; null if it is.</summary>
     public string? DiskProblem { get; private set; }
 
+    /// <summary>Whether the node's share has an instance that needs a lease.</summary>
+    public bool HasExclusive => machine.Share?.Stored.Assignments.Any(it => it.Assignment.Exclusive) == true;
+
     public Task RunAsync(CancellationToken cancellationToken)
     {
         // At once, because adopted processes are registering again.

@@ -2,6 +2,7 @@ using Crux.Node.Systems;
 using Crux.Picket;
 using Crux.Scheduling;
 using Crux.Scheduling.Links;
+using Crux.Services;
 using Crux.Store;
 using Grpc.Core;
 
@@ -31,14 +32,30 @@ internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<
         await node.Get<IGroupInfo>().WhenCreatedAsync(cancellationToken);
         await dean.Adopted.WaitAsync(cancellationToken);
         node.Reeve.InterestsReported += dean.Changed.Set;
-        while (true)
+        for (var isFirstLeader = true; ; isFirstLeader = false)
         {
-            await node.View.WhenAsync(view => LeaderOf(view) is not null, cancellationToken);
-            if (LeaderOf(node.View.Current) is not { } leader)
-                continue;
+            var view = await node.View.WhenAsync(view => LeaderOf(view) is not null, cancellationToken);
+            var turn = Stagger.TurnOf(view, isFirstLeader);
+            await Loops.UntilFirstEndsAsync(
+                cancellationToken, token => FollowAsync(turn, token), token => node.View.WhenAsync(it => it.Leader != view.Leader, token));
+            _notice = null;
+        }
+    }
+
+    /// <summary>The node on which proctor should be running.</summary>
+    public static Member? LeaderOf(GroupSnapshot view) => view is { Grade: LeaderGrade.Fenced, Leader: { } leader } ? view.Find(leader) : null;
+
+    private async Task FollowAsync(TimeSpan turn, CancellationToken cancellationToken)
+    {
+        _delay = FirstDelay;
+        for (var wait = turn; ; wait = Stagger.RetryDelayOf(node.View.Current))
+        {
+            // A lease would end while this node waits for its turn.
+            await Task.Delay(dean.HasExclusive ? TimeSpan.Zero : wait, node.Clock.Time, cancellationToken);
             try
             {
-                await Loops.UntilFirstEndsAsync(cancellationToken, token => AttendAsync(leader, token), token => node.View.WhenAsync(view => view.Leader != leader.Id, token));
+                if (LeaderOf(node.View.Current) is { } leader)
+                    await AttendAsync(leader, cancellationToken);
             }
             catch (Exception problem) when ((PlacementFault.IsOfNetwork(problem) || problem is InvalidDataException)
                 && !cancellationToken.IsCancellationRequested)
@@ -50,9 +67,6 @@ internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<
             _delay = TimeSpan.FromTicks(Math.Min(2 * _delay.Ticks, MaxDelay.Ticks));
         }
     }
-
-    /// <summary>The node on which proctor should be running.</summary>
-    public static Member? LeaderOf(GroupSnapshot view) => view is { Grade: LeaderGrade.Fenced, Leader: { } leader } ? view.Find(leader) : null;
 
     private async Task AttendAsync(Member leader, CancellationToken cancellationToken)
     {

@@ -31,7 +31,8 @@ internal sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeC
         var connection = new DeanConnection(node.Clock.Time);
         lock (_gate)
         {
-            if (_isClosed)
+            // Under the lock, so that a view that comes later finds this stream.
+            if (_isClosed || node.View.Current.Find(dean) is not { Status: MemberStatus.Alive })
                 return;
             Drop(dean);
             _deans[dean] = connection;
@@ -57,15 +58,21 @@ internal sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeC
         }
     }
 
-    /// <summary>Ends the streams of the nodes that are not alive, and returns what has happened since the last call.</summary>
-    public Dictionary<NodeId, DeanNews> TakeNews(Func<NodeId, bool> isAlive)
+    /// <summary>Ends the streams of the nodes that are not alive.</summary>
+    public void DropUnless(Func<NodeId, bool> isAlive)
     {
         lock (_gate)
         {
             foreach (var gone in _deans.Keys.Where(dean => !isAlive(dean)).ToList())
                 Drop(gone);
-            return Interlocked.Exchange(ref _news, []);
         }
+    }
+
+    /// <summary>What has happened since the last call.</summary>
+    public Dictionary<NodeId, DeanNews> TakeNews()
+    {
+        lock (_gate)
+            return Interlocked.Exchange(ref _news, []);
     }
 
     public void Publish(ProctorStep step)

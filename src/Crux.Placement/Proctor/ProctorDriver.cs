@@ -30,6 +30,7 @@ internal sealed class ProctorDriver
     private readonly NodeContext _node;
     private readonly IGroupInfo _store;
     private readonly PlacementReporter _reporter;
+    private readonly MemberWatch _members;
     private readonly Wakeup _wakeup, _stepped;
     private readonly Channel<Action> _inbox = Channel.CreateBounded<Action>(MaxWaiting);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -44,6 +45,7 @@ internal sealed class ProctorDriver
         _node = node;
         _store = node.Get<IGroupInfo>();
         _reporter = reporter;
+        _members = new MemberWatch(node);
         _wakeup = new(node.Clock.Time);
         _stepped = new(node.Clock.Time);
         _lastLookTicks = began.Ticks;
@@ -144,7 +146,6 @@ internal sealed class ProctorDriver
 
     private bool Step()
     {
-        var view = _node.View.Current;
         for (var left = _inbox.Reader.Count; left > 0 && _inbox.Reader.TryRead(out var action); left--)
             action();
         if (Interlocked.Exchange(ref _haveOperatorsChanged, 0) == 1)
@@ -152,7 +153,8 @@ internal sealed class ProctorDriver
         if (!IsFenced)
             return false;
 
-        foreach (var (dean, news) in Deans.TakeNews(IsAlive))
+        _members.Look(Deans);
+        foreach (var (dean, news) in Deans.TakeNews())
         {
             if (news.Report is { } report)
                 _machine.Receive(dean, report, news.IsFirst, _node.Clock.Now());
@@ -161,15 +163,12 @@ internal sealed class ProctorDriver
         }
         // A node whose daemon is being updated gets the longer grace of a member.
         var restarting = _node.Get<ProctorSystem>().FindRestarting();
-        var alive = view.Size - view.UnnamedUnreachable - view.Members.Count(member => member.Status != MemberStatus.Alive);
-        var members = alive + (restarting is { } updated && !IsAlive(updated) ? 1 : 0);
-        var step = _machine.Step(_node.Clock.Now(), members, id => id == restarting || IsAlive(id));
+        var members = _members.Alive + (restarting is { } updated && !_members.IsAlive(updated) ? 1 : 0);
+        var step = _machine.Step(_node.Clock.Now(), members, id => id == restarting || _members.IsAlive(id));
         Volatile.Write(ref _lastLookTicks, _node.Clock.Now().Ticks);
         if (step is not null)
             Publish(step);
         return step is not null;
-
-        bool IsAlive(NodeId id) => view.Find(id) is { Status: MemberStatus.Alive };
     }
 
     private void Publish(ProctorStep step)

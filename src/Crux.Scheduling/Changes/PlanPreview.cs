@@ -131,7 +131,7 @@ internal sealed class PlanPreview
             reply.Services.Add(change);
     }
 
-    private IEnumerable<PlanStep> Steps(ListedService? service, ServicePlan? plan, List<PlacedInstance> instances, bool shrinks)
+    private IEnumerable<PlanStep> Steps(ListedService? service, ServicePlan? plan, IReadOnlyList<PlacedInstance> instances, bool shrinks)
     {
         // When a 'run' statement becomes a job, its instances stop.
         var isRetired = instances.ToLookup(instance => service is { IsJob: true } && instance.Assignment.Run == 0);

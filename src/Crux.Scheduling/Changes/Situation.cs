@@ -63,7 +63,7 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
     public VolumeBook VolumesOf(string service) => new(service, Intent, Book, Absent);
 
     public ServiceInput InputFor(ListedService service) =>
-        InputFor(service, Book.InstancesOf(service.Name).FindAll(it => Stopped?.Contains(it.Slot) != true), VolumesOf(service.Name));
+        InputFor(service, [.. Book.InstancesOf(service.Name).Where(it => Stopped?.Contains(it.Slot) != true)], VolumesOf(service.Name));
 
     /// <param name="instances">The newest first.</param>
     public ServiceInput InputFor(ListedService service, IReadOnlyList<PlacedInstance> instances, VolumeBook volumes)

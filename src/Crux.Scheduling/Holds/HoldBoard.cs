@@ -7,11 +7,15 @@ namespace Crux.Scheduling.Holds;
 /// <summary>Decides how far proctor holds back: at its start, while nodes are missing, and while the store is in doubt.</summary>
 internal sealed class HoldBoard
 {
+    /// <summary>However steadily nodes keep arriving, proctor begins to act after this time. A hold may follow.</summary>
+    private static readonly TimeSpan LongestStart = TimeSpan.FromMinutes(5);
+
     private readonly ulong _epoch;
     private readonly Instant _began;
     private readonly NodeHold _nodes;
     private readonly StoreHold _store = new();
     private Instant _lastArrival, _startEnds;
+    private int _met, _restarted;
     private bool _isStarting = true;
 
     public HoldBoard(ulong epoch, Instant began)
@@ -34,6 +38,8 @@ internal sealed class HoldBoard
     public void Meet(DeanReport report, IntentSnapshot intent, Instant now, long nowUnixMs)
     {
         _lastArrival = now;
+        _met++;
+        _restarted += report.Restarted ? 1 : 0;
         _store.Meet(report, intent, nowUnixMs);
         Expected.Review();
     }
@@ -49,9 +55,9 @@ internal sealed class HoldBoard
     public void Update(IntentSnapshot intent, NodeBook book, int members, Instant now, long nowUnixMs)
     {
         var haveAllReported = book.Nodes.Count >= members;
-        _startEnds = EndOfStart(haveAllReported);
-        _isStarting &= now < _startEnds;
         Expected.Update(intent, book, now);
+        _startEnds = Instant.Min(Instant.Max(EndOfStart(haveAllReported), EndOfPowerUp()), _began + LongestStart);
+        _isStarting &= now < _startEnds;
         if (!_isStarting)
         {
             _nodes.Update(intent, book, now, nowUnixMs);
@@ -94,6 +100,9 @@ internal sealed class HoldBoard
     private bool AreAllUpgraded(IntentSnapshot intent, NodeBook book) =>
         book.Nodes.Values.All(node => node.Report.Level > 0) && Expected.Absent.All(node => node.Record.Level > 0)
         && intent.Drains.Keys.All(node => book.Nodes.ContainsKey(node) || intent.Nodes.ContainsKey(node));
+
+    // After a power cut the nodes come with their instances. While they keep coming, a stand-in would only be started to be stopped.
+    private Instant EndOfPowerUp() => Expected.Awaited.Count > 0 && 2 * _restarted > _met ? _lastArrival + Graces.Lost : _began;
 
     // A later proctor always waits the grace: the last leader may only be restarting its daemon, and is in no view meanwhile.
     // In a large flock it also waits for as long as deans keep arriving.

@@ -16,7 +16,11 @@ internal sealed class LeaseBook(ulong epoch, Instant began)
     /// <summary>How long proctor waits for a holder that is silent: the lease, and a margin for clock drift and for SIGKILL to act.</summary>
     public static readonly TimeSpan Expiry = Length + TimeSpan.FromSeconds(2);
 
-    private readonly SortedDictionary<string, Holder> _holders = new(StringComparer.Ordinal);
+    /// <summary>An entry whose time is over counts as none.</summary>
+    private readonly Dictionary<string, Holder> _holders = [];
+
+    /// <summary>The services whose lease each node has had since its last report, so that a report costs only its own leases.</summary>
+    private readonly Dictionary<NodeId, SortedSet<string>> _servicesOf = [];
 
     /// <summary>Until when a lease of an earlier proctor may hold. Even a new store may have had a predecessor.</summary>
     private Instant _inheritedUntil = began + Expiry;
@@ -42,6 +46,8 @@ internal sealed class LeaseBook(ulong epoch, Instant began)
             if (!isWanted || !IsFree(instance.Assignment.Service, from, id, isRunning, now))
                 continue;
             _holders[instance.Assignment.Service] = new Holder(from, id, now + Expiry);
+            _servicesOf.TryAdd(from, new(StringComparer.Ordinal));
+            _servicesOf[from].Add(instance.Assignment.Service);
             granted.Add(id);
         }
         return granted;
@@ -50,7 +56,7 @@ internal sealed class LeaseBook(ulong epoch, Instant began)
     private bool IsFree(string service, NodeId node, string id, bool isRunning, Instant now)
     {
         // An id alone does not name a holder: two stores may have issued the same one.
-        if (_holders.TryGetValue(service, out var holder))
+        if (_holders.TryGetValue(service, out var holder) && now < holder.Until)
             return holder.Id is null || (holder.Node == node && holder.Id == id);
         // A process that runs has a valid lease, so before this proctor has granted one it must be the earlier proctor's holder.
         return now >= _inheritedUntil || isRunning;
@@ -60,8 +66,12 @@ internal sealed class LeaseBook(ulong epoch, Instant began)
     private List<string> ReviewHolders(NodeId from, DeanReport report, Instant now)
     {
         var renewed = new List<string>();
-        foreach (var (service, holder) in _holders.Where(it => it.Value.Until <= now || it.Value.Node == from).ToList())
+        if (!_servicesOf.TryGetValue(from, out var services))
+            return renewed;
+        services.RemoveWhere(service => _holders.GetValueOrDefault(service)?.Node != from);
+        foreach (var service in services)
         {
+            var holder = _holders[service];
             var instance = report.Instances.FirstOrDefault(instance => instance.Status.Id == holder.Id);
             if (holder.Until <= now)
             {

@@ -15,6 +15,10 @@ internal sealed class NodeBook
     private NameIndex<(string Id, NodeId Node, string Path)> _volumes = new();
     private NameIndex<NodeId> _callers = new();
 
+    /// <summary>A step asks for these many times. A copy has none, because several threads read it.</summary>
+    private Dictionary<string, InstanceRecord[]>? _recordsOf = [];
+    private Dictionary<string, PlacedInstance[]>? _instancesOf = [];
+
     public ImmutableSortedDictionary<NodeId, NodeRecord> Nodes { get; private set; } = Maps.ByNode<NodeRecord>();
 
     /// <summary>The nodes whose dean is not connected, and whose grace has not ended.</summary>
@@ -23,16 +27,23 @@ internal sealed class NodeBook
     /// <summary>The services that have an instance or a volume.</summary>
     public IEnumerable<string> Services => _instances.Names.Union(_volumes.Names).Where(name => name.Length > 0);
 
-    public NodeBook Copy() => (NodeBook)MemberwiseClone();
+    public NodeBook Copy()
+    {
+        var copy = (NodeBook)MemberwiseClone();
+        copy._recordsOf = null;
+        copy._instancesOf = null;
+        return copy;
+    }
 
-    public IEnumerable<InstanceRecord> RecordsOf(string service) => _instances[service].Select(it => Nodes[it.Node].Instances[it.Id]);
+    public IReadOnlyList<InstanceRecord> RecordsOf(string service) =>
+        Recall(_recordsOf, service, () => [.. _instances[service].Select(it => Nodes[it.Node].Instances[it.Id])]);
 
     /// <summary>A service's assignments, the newest first.</summary>
-    public List<PlacedInstance> InstancesOf(string service) =>
+    public IReadOnlyList<PlacedInstance> InstancesOf(string service) => Recall(_instancesOf, service, () =>
     [
         .. RecordsOf(service).Where(record => record.Assignment is not null).Select(Place)
-            .OrderByDescending(instance => (instance.Assignment.Epoch, instance.Assignment.Serial)),
-    ];
+            .OrderByDescending(instance => new UInt128(instance.Assignment.Epoch, instance.Assignment.Serial)),
+    ]);
 
     /// <summary>The volumes of a service that nodes have reported.</summary>
     public IEnumerable<(string Id, NodeId Node, string Path)> VolumesOf(string service) => _volumes[service];
@@ -40,8 +51,7 @@ internal sealed class NodeBook
     /// <summary>The nodes that may have a client of a service.</summary>
     public IEnumerable<NodeId> CallersOf(string service) => _callers[service].Concat(_callers[AnyService]);
 
-    public bool Runs(NodeId node, string service) =>
-        _instances[service].Any(it => it.Node == node && Nodes[node].Instances[it.Id].Assignment is not null);
+    public bool Runs(NodeId node, string service) => Nodes.GetValueOrDefault(node)?.Assigned.Any(it => it.Service == service) == true;
 
     /// <summary>Takes a dean's report, and adds the services about which it says something new to <paramref name="touched"/>.</summary>
     public void Take(NodeId id, DeanReport report, ISet<string> touched)
@@ -70,7 +80,7 @@ internal sealed class NodeBook
         if (before is null || !report.HasSameRestAs(before.Report))
             TakeRest(id, before?.Report, report, touched);
         if (before is { AwaySince: not null })
-            touched.UnionWith(Concerns(Nodes[id]));
+            NoteConnection(Nodes[id], touched);
     }
 
     public void MarkAway(NodeId id, Instant now, ISet<string> touched)
@@ -79,7 +89,7 @@ internal sealed class NodeBook
             return;
         Nodes = Nodes.SetItem(id, node with { AwaySince = now });
         Away = Away.Add(id);
-        touched.UnionWith(Concerns(node));
+        NoteConnection(node, touched);
     }
 
     public void Remove(NodeId id, ISet<string> touched)
@@ -106,6 +116,16 @@ internal sealed class NodeBook
         return true;
     }
 
+    private static T[] Recall<T>(Dictionary<string, T[]>? known, string service, Func<T[]> list)
+    {
+        if (known?.GetValueOrDefault(service) is { } items)
+            return items;
+        items = list();
+        if (items.Length > 0)
+            known?.Add(service, items);
+        return items;
+    }
+
     private static string ServiceOf(InstanceReport report) =>
         report.Local ? "" : report.Assignment?.Service ?? ServiceNames.ApiOf(report.Status.Instance);
 
@@ -122,9 +142,16 @@ internal sealed class NodeBook
     private static IEnumerable<string> CalledIn(DeanReport? report) =>
         report is { Level: 0 } ? [AnyService] : report?.Followed.AsEnumerable() ?? [];
 
+    private void NoteConnection(NodeRecord node, ISet<string> touched)
+    {
+        touched.UnionWith(Concerns(node));
+        foreach (var record in node.Instances.Values)
+            _instancesOf?.Remove(record.Service);
+    }
+
     private PlacedInstance Place(InstanceRecord record)
     {
-        var isAway = Nodes[record.Node].AwaySince is not null;
+        var isAway = Away.Contains(record.Node);
         var state = isAway ? InstanceStates.Unknown : InstanceStates.Of(record.Report);
         return new(record.Node, record.Assignment!, state, Assignments.StageOf(record.Traffic), isAway ? null : record.Report);
     }
@@ -135,7 +162,13 @@ internal sealed class NodeBook
         var key = (record.Node, record.Id);
         var exists = record.Assignment is not null || record.Report is not null;
         var instances = exists ? node.Instances.SetItem(record.Id, record) : node.Instances.Remove(record.Id);
-        if (node.Instances.GetValueOrDefault(record.Id) is var known && (known?.Service != record.Service || !exists))
+        var known = node.Instances.GetValueOrDefault(record.Id);
+        foreach (var service in (ReadOnlySpan<string>)[record.Service, known?.Service ?? record.Service])
+        {
+            _recordsOf?.Remove(service);
+            _instancesOf?.Remove(service);
+        }
+        if (known?.Service != record.Service || !exists)
         {
             _instances = known is null ? _instances : _instances.Remove(known.Service, key);
             _instances = exists ? _instances.Add(record.Service, key) : _instances;

@@ -21,11 +21,12 @@ internal sealed class ProctorMachine
     private readonly RefusalBook _refusals = new();
     private readonly EnvoyBoard _envoys = new();
     private readonly WritePlanner _writes = new();
+    private readonly NodeArrivals _arrivals = new();
     private readonly HoldBoard _holds;
     private readonly ShareComposer _shares;
     private readonly ServiceBoard _services;
     private Instant _envoysDue = Instant.Never, _nextLoss = Instant.Never;
-    private bool _hasNews = true;
+    private bool _hasNews = true, _haveNodesChanged;
 
     /// <param name="intent">With this proctor's epoch.</param>
     /// <param name="unixMsOf">The wall clock at an instant.</param>
@@ -61,7 +62,9 @@ internal sealed class ProctorMachine
     public (long Plans, int Trials) Work => (_services.Steps, _services.Requests.Trials);
 
     /// <summary>When <see cref="Step"/> has something to do even if nothing changes.</summary>
-    public Instant NextStep => _hasNews ? Instant.Zero : new[] { _services.Due, _holds.Due, _writes.Due, _envoysDue, _nextLoss }.Min();
+    public Instant NextStep => _hasNews
+        ? Instant.Zero
+        : new[] { _services.Due, _holds.Due, _writes.Due, _shares.Due, _arrivals.Due, _envoysDue, _nextLoss }.Min();
 
     /// <summary>Takes the next change of group info.</summary>
     public void Take(InfoBatch batch, Instant now)
@@ -88,7 +91,10 @@ internal sealed class ProctorMachine
         var before = _book.Nodes.GetValueOrDefault(from);
         if (before is { AwaySince: null } && !isFirst && report.SaysTheSameAs(before.Report))
             return;
+        if (before is null && _arrivals.TryDelay(from, report, now))
+            return;
 
+        _haveNodesChanged |= before is null;
         var touched = new SortedSet<string>(StringComparer.Ordinal);
         _book.Take(from, report, touched);
         if (before is null)
@@ -110,6 +116,7 @@ internal sealed class ProctorMachine
 
     public void Disconnected(NodeId from, Instant now)
     {
+        _arrivals.Forget(from);
         if (_book.Nodes.GetValueOrDefault(from) is not { AwaySince: null })
             return;
         var touched = new SortedSet<string>(_shares.ServicesWithDutiesOn(from), StringComparer.Ordinal);
@@ -137,8 +144,12 @@ internal sealed class ProctorMachine
         // The number of members ends the start, and no event tells of it.
         if (End is not null || (now < NextStep && _holds.Restraint != Restraint.Starting && _book.Away.IsEmpty))
             return null;
-        _hasNews = false;
+        foreach (var (node, report) in _arrivals.ListDue(now))
+            Receive(node, report, isFirst: true, now);
         LoseNodes(now, isAlive);
+        if (_haveNodesChanged)
+            _arrivals.NoteBatch(now, _book.Nodes.Count);
+        _hasNews = _haveNodesChanged = false;
         UpdateHolds(members, now);
         if (now >= _envoysDue)
             _services.Queue.Touch(_envoys.Services);
@@ -187,14 +198,17 @@ internal sealed class ProctorMachine
         _nextLoss = Instant.Never;
         foreach (var node in _book.Away.Select(id => _book.Nodes[id]).ToList())
         {
-            var lostAt = node.AwaySince!.Value + (isAlive(node.Id) ? Graces.Member : Graces.Lost);
+            var lostAt = Instant.Max(node.AwaySince!.Value + (isAlive(node.Id) ? Graces.Member : Graces.Lost), _arrivals.NextBatch);
             if (now < lostAt)
             {
                 _nextLoss = Instant.Min(_nextLoss, lostAt);
                 continue;
             }
             _holds.Expected.Lose(node, now);
-            _book.Remove(node.Id, new HashSet<string>());
+            var touched = new SortedSet<string>(StringComparer.Ordinal);
+            _book.Remove(node.Id, touched);
+            _haveNodesChanged = true;
+            _services.Queue.Touch(touched);
             _services.ReplanAll();
         }
     }
@@ -205,10 +219,15 @@ internal sealed class ProctorMachine
         var absent = _holds.Expected.Absent;
         _holds.Update(Intent, _book, members, now, _unixMsOf(now));
         if (_holds.Restraint != restraint)
+        {
             _shares.ReviewAll(_book);
-        // Jobs and volumes wait for absent nodes.
-        if (_holds.Restraint != restraint || _holds.Expected.Absent != absent)
             _services.Queue.Touch(_services.Outcomes.Keys, isRequested: true);
+        }
+        else if (_holds.Expected.Absent != absent && restraint != Restraint.Starting)
+        {
+            _services.Queue.Touch(_services.Outcomes.Values.Where(it => it.ReadsAbsentNodes).Select(it => it.Name), isRequested: true);
+            _services.Queue.Suspect(_services.Outcomes.Keys);
+        }
     }
 
     private Situation SituationAt(Instant now) => new(Catalog, _book, _refusals, now, _unixMsOf(now))
@@ -229,7 +248,7 @@ internal sealed class ProctorMachine
     // The most urgent first: a hold protects everything, and a result or a binding may have an instance waiting for it.
     private IEnumerable<InfoTransaction> FindWrites(Situation situation, List<InfoWrite> ofEnvoys)
     {
-        var records = _services.Unstored.SelectMany(outcome => outcome.Writes).Concat(ofEnvoys);
+        var records = _services.WithRecords.SelectMany(outcome => outcome.Writes).Concat(ofEnvoys);
         var rollouts = _services.Unstored.Select(outcome => outcome.RolloutChange).Append(_services.Rebalancer.Completion);
         return _holds.FindWrites(Intent)
             .Concat(records.Select(write => new InfoTransaction([], [write])))

@@ -4,14 +4,15 @@ using Crux.Intent.Snapshots;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Envoys;
+using Crux.Scheduling.Holds;
 
 namespace Crux.Scheduling.Proctor;
 
 /// <summary>Steps the services that events have touched, and passes each change on to the services that it concerns.</summary>
 internal sealed class ServiceBoard
 {
-    /// <summary>Services in one step. Then shares go out and reports come in, and the next step goes on.</summary>
-    private const int Budget = 200;
+    /// <summary>A step ends after so many services or instances. Then shares go out and reports come in, and the next step goes on.</summary>
+    private const int MaxServices = 200, MaxInstances = 5_000;
 
     /// <summary>A longer chain of dependencies is not followed ahead of its turn. Its services are stepped again afterwards.</summary>
     private const int MaxDepth = 64;
@@ -20,7 +21,9 @@ internal sealed class ServiceBoard
     private readonly ServiceStepper _stepper;
     private readonly ShareComposer _shares;
     private readonly SortedSet<string> _lackingRoom = new(StringComparer.Ordinal), _unstored = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _withRecords = new(StringComparer.Ordinal), _countingNodes = new(StringComparer.Ordinal);
     private PlanningTable? _table;
+    private int _instancesInStep;
     private bool _hasFreedRoom;
 
     public ServiceBoard(Assigner assigner, ShareComposer shares, EnvoyBoard envoys)
@@ -49,9 +52,12 @@ internal sealed class ServiceBoard
     public int Untaken { get; private set; }
 
     /// <summary>The outcomes that have writes, and that no later event has made stale.</summary>
-    public IEnumerable<ServiceOutcome> Unstored => _unstored.Where(name => !Queue.Contains(name)).Select(name => Outcomes[name]);
+    public IEnumerable<ServiceOutcome> Unstored => Fresh(_unstored);
 
-    public Instant Due => Queue.IsEmpty && _table is not null ? Instant.Min(Queue.NextDue, Rebalancer.Due) : Instant.Zero;
+    /// <summary>Those of them that have <see cref="ServiceOutcome.Writes"/>.</summary>
+    public IEnumerable<ServiceOutcome> WithRecords => Fresh(_withRecords);
+
+    public Instant Due => _table is not null ? Instant.Min(Queue.NextDue, Rebalancer.Due) : Instant.Zero;
 
     /// <summary>Call it when a node has come, gone or changed. Any service may be concerned by that.</summary>
     public void ReplanAll() => _table = null;
@@ -69,12 +75,17 @@ internal sealed class ServiceBoard
         var stepsBefore = Steps;
         var isNew = _table is null;
         if (isNew)
-            Queue.Touch(situation.Names.Union(Outcomes.Keys));
+        {
+            // Those that have an instance on such a node are touched already. For most others only the counts of 'crux why' change.
+            Queue.Touch(_lackingRoom.Concat(_countingNodes).Concat(_unstored));
+            Queue.Suspect(situation.Names.Union(Outcomes.Keys));
+        }
         var table = _table ??= situation.NewTable(situation.PlanNodes());
         Queue.TouchDue(situation.Now);
         Rebalancer.Look(situation);
 
-        while (Steps < stepsBefore + Budget && Queue.Peek() is { } name)
+        _instancesInStep = 0;
+        while (Steps < stepsBefore + MaxServices && _instancesInStep < MaxInstances && Queue.Peek(situation.Now) is { } name)
             StepAfterItsNeeds(name, situation, table, depth: 0);
 
         // Only for the next step, so that two services that keep trading places can't keep this one from ending.
@@ -98,11 +109,16 @@ internal sealed class ServiceBoard
     private static (int, int?, bool?) ReadinessOf(ServiceOutcome? outcome) =>
         (outcome?.ReadyIndexes ?? 0, outcome?.Plan?.Wanted, outcome?.Job?.Record.Succeeded);
 
+    private static void Keep(SortedSet<string> set, string name, bool isIn) => _ = isIn ? set.Add(name) : set.Remove(name);
+
+    private IEnumerable<ServiceOutcome> Fresh(SortedSet<string> names) =>
+        names.Where(name => !Queue.Contains(name)).Select(name => Outcomes[name]);
+
     private void StepAfterItsNeeds(string name, Situation situation, PlanningTable table, int depth)
     {
         var needs = _dependents.Note(name, situation.Catalog.Services.GetValueOrDefault(name)?.Effective?.Statement);
         Queue.Remove(name);
-        foreach (var need in needs.Where(need => depth < MaxDepth && Queue.Contains(need)))
+        foreach (var need in needs.Where(need => depth < MaxDepth && Queue.MustPrecede(need, situation.Now)))
             StepAfterItsNeeds(need, situation, table, depth + 1);
         // Those steps may have touched it again.
         Queue.Remove(name);
@@ -127,10 +143,19 @@ internal sealed class ServiceBoard
     {
         var name = outcome.Name;
         var hasWrites = outcome.Writes.Count > 0 || outcome.RolloutChange is not null;
-        var exists = outcome.Versions is not null || hasWrites || situation.Book.RecordsOf(name).Any();
+        var instances = situation.Book.RecordsOf(name).Count;
+        var exists = outcome.Versions is not null || hasWrites || instances > 0;
         Outcomes = exists ? Outcomes.SetItem(name, outcome) : Outcomes.Remove(name);
-        _ = hasWrites ? _unstored.Add(name) : _unstored.Remove(name);
-        _ = outcome.LacksRoom ? _lackingRoom.Add(name) : _lackingRoom.Remove(name);
+        Keep(_unstored, name, hasWrites);
+        Keep(_withRecords, name, outcome.Writes.Count > 0);
+        Keep(_lackingRoom, name, outcome.LacksRoom);
+        Keep(_countingNodes, name, outcome.Plan?.Service.CountsNodes == true);
         Queue.WakeAt(name, outcome.Due);
+
+        _instancesInStep += instances;
+        var pause = Pace.AfterPlan(situation.Now, instances);
+        if (exists && situation.Restraint == Restraint.Starting)
+            pause = Instant.Max(pause, Pace.AfterPlanAtStart(situation.Now, situation.Book.Nodes.Count));
+        Queue.Pause(name, pause);
     }
 }

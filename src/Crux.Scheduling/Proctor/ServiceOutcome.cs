@@ -56,6 +56,9 @@ internal sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
     /// <summary>Whether a request has yet to reach its record. In a horde that can't be trusted none will.</summary>
     public bool HasRequest => Versions is { HasRequest: true, Untrusted: null };
 
+    /// <summary>Whether it may wait for an absent node, as jobs and volumes do.</summary>
+    public bool ReadsAbsentNodes => Plan is null or { Service.Program: { IsJob: true } or { Volumes.Count: > 0 } };
+
     /// <summary>Whether it could use room that another service frees.</summary>
     public bool LacksRoom => Plan is { Unplaced: > 0 } or { Misplaced.Count: > 0 };
 }

@@ -52,7 +52,7 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
         ServiceFacts FactsOf(ServiceVersions versions, ListedService service)
         {
             var plan = table.Plan(situation.InputFor(service, instances, volumes) with { MaxRebalanceMoves = moves });
-            var records = situation.Book.RecordsOf(name).ToList();
+            var records = situation.Book.RecordsOf(name);
             var facts = new ServiceFacts(situation.Intent, versions, plan, instances, situation.Book.Nodes)
             {
                 Live = [.. records.Select(record => record.Assignment ?? (record.HasExited ? null : record.Origin)).OfType<Assignment>()],
@@ -94,7 +94,8 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
         return digests;
     }
 
-    private ServiceOutcome StepUnplanned(ServiceOutcome outcome, List<PlacedInstance> instances, Situation situation, PlanningTable table)
+    private ServiceOutcome StepUnplanned(
+        ServiceOutcome outcome, IReadOnlyList<PlacedInstance> instances, Situation situation, PlanningTable table)
     {
         _trackers.Remove(outcome.Name);
         // The instances of a list or a version that this daemon can't read are left as they are.

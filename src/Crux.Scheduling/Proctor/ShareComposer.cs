@@ -21,6 +21,10 @@ internal sealed class ShareComposer(ulong epoch)
     private readonly Dictionary<NodeId, Duties> _sent = [];
     private readonly SortedSet<NodeId> _changed = [], _connected = [], _toCompare = [], _withheld = [];
     private ulong _generation;
+    private Instant _nextShares = Instant.Zero;
+
+    /// <summary>When the shares are due that <see cref="Compose"/> has put off.</summary>
+    public Instant Due { get; private set; } = Instant.Never;
 
     /// <summary>Whether this proctor has ever sent the node a share.</summary>
     public bool HasSentTo(NodeId node) => _sent.ContainsKey(node);
@@ -66,6 +70,11 @@ internal sealed class ShareComposer(ulong epoch)
     /// <param name="isStale">Whether something has changed about a service since its last step.</param>
     public List<(NodeId Node, Share Share)> Compose(Situation situation, Func<string, bool> isStale)
     {
+        var isPutOff = situation.Now < _nextShares;
+        Due = isPutOff && _changed.Count + _connected.Count + _toCompare.Count > 0 ? _nextShares : Instant.Never;
+        if (isPutOff)
+            return [];
+
         // The files and the values of a store in doubt may be older than those that a node has, so it keeps its share if it can.
         var due = situation.Restraint == Restraint.StoreInDoubt ? _changed : _changed.Union(_connected).Union(_toCompare);
         var shares = new List<(NodeId, Share)>();
@@ -88,6 +97,7 @@ internal sealed class ShareComposer(ulong epoch)
         _connected.Clear();
         _toCompare.Clear();
         _changed.UnionWith(delayed);
+        _nextShares = Pace.AfterShares(situation.Now, shares.Count);
         return shares;
     }
 

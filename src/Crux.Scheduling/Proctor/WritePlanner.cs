@@ -21,6 +21,9 @@ internal sealed class WritePlanner
     /// <summary>What the store counts for a key beyond its name and value.</summary>
     private const int KeyOverheadBytes = 128;
 
+    /// <summary>A store with more entries is searched for garbage as much less often.</summary>
+    private const int EntriesPerPeriod = 2_000;
+
     private static readonly TimeSpan GarbagePeriod = TimeSpan.FromSeconds(1), RetryDelay = TimeSpan.FromSeconds(5);
 
     private InfoTransaction? _garbage;
@@ -62,8 +65,9 @@ internal sealed class WritePlanner
         var (intent, now) = (situation.Intent, situation.Now);
         var groups = pending.Select(group => WithoutStoredDocuments(group, intent));
         var isFull = now < _fullUntil;
-        _problem = isFull || groups.Any() ? _problem : "";
-        Problem = groups.Any() ? _problem : "";
+        var isWaiting = _problem.Length > 0 && groups.Any();
+        _problem = isFull || isWaiting ? _problem : "";
+        Problem = isWaiting ? _problem : "";
 
         var garbage = FindGarbage(situation);
         Due = Instant.Min(isFull ? _fullUntil : Instant.Never, IsSearched(intent) ? Instant.Never : _searchAt);
@@ -129,7 +133,8 @@ internal sealed class WritePlanner
             return _garbage = null;
         _searched = situation.Intent;
         _garbage = Merge(Garbage.Find(situation.Catalog, situation.NowUnixMs), situation.Intent, MaxWrites);
-        _searchAt = _garbage is null ? situation.Now + GarbagePeriod : situation.Now;
+        var period = GarbagePeriod * Math.Max(1, situation.Intent.Entries.Count / EntriesPerPeriod);
+        _searchAt = _garbage is null ? situation.Now + period : situation.Now;
         return _garbage;
     }
 }

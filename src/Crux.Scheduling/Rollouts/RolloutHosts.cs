@@ -8,8 +8,14 @@ namespace Crux.Scheduling.Rollouts;
 /// <summary>Keeps <see cref="RolloutRecord.Hosts"/>, by which even a later proctor knows that a missing node may still run another version.</summary>
 internal static class RolloutHosts
 {
-    /// <summary>So that the record fits into one value. Further nodes are not remembered.</summary>
-    private const int MaxHosts = 4_096;
+    /// <summary>
+    /// So that the record fits into one value. It holds 5,000 nodes with the longest names, and 14,000 with names of ten letters.
+    /// Further nodes are not remembered.
+    /// </summary>
+    private const int MaxBytes = 440 << 10;
+
+    /// <summary>The tag and the length of a host in the record.</summary>
+    private const int FieldBytes = 2;
 
     public static NodeId IdOf(RolloutHost host) => NodeId.Read(host.Id.Span);
 
@@ -22,7 +28,9 @@ internal static class RolloutHosts
         if (record.MovesCallers)
         {
             var added = facts.Instances.Where(it => it.State != InstanceStates.Pending || !facts.IsNew(it)).Select(it => it.Node).Concat(leaving).Except(record.Hosts.Select(IdOf)).Order().ToList();
-            record.Hosts.AddRange(added.Take(MaxHosts - record.Hosts.Count).Select(id => new RolloutHost { Id = ByteString.CopyFrom(id.ToArray()), Name = facts.Nodes[id].Inventory.Name }));
+            var room = MaxBytes - (added.Count == 0 ? 0 : record.Hosts.Sum(SizeOf));
+            var hosts = added.Select(id => new RolloutHost { Id = ByteString.CopyFrom(id.ToArray()), Name = facts.Nodes[id].Inventory.Name });
+            record.Hosts.AddRange(hosts.TakeWhile(host => (room -= SizeOf(host)) >= 0));
             return;
         }
         var open = Unreachable(record, facts).Select(IdOf).Concat(facts.Instances.Where(it => !facts.IsNew(it)).Select(it => it.Node)).Concat(leaving).ToHashSet();
@@ -30,4 +38,6 @@ internal static class RolloutHosts
         record.Hosts.Clear();
         record.Hosts.AddRange(kept);
     }
+
+    private static int SizeOf(RolloutHost host) => FieldBytes + host.CalculateSize();
 }

@@ -10,9 +10,6 @@ internal sealed class LeaderPace
     /// <summary>The wait for the first leader is spread over this; twice as long for each that follows within <see cref="Calm"/>.</summary>
     public static readonly TimeSpan FirstSpread = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>And so much longer for each member. Where the steward is slower than that, they stand in line at its port.</summary>
-    public static readonly TimeSpan SpreadPerMember = TimeSpan.FromMilliseconds(1);
-
     /// <summary>No wait is spread over more.</summary>
     public static readonly TimeSpan MaxSpread = TimeSpan.FromSeconds(10);
 
@@ -22,12 +19,19 @@ internal sealed class LeaderPace
     private Instant? _changedAt;
     private int _changes;
 
-    /// <summary>A leader has come: the longest that one may wait before turning to it.</summary>
-    public TimeSpan SpreadFor(Instant now, int members)
+    /// <summary>A leader has come: how long to wait before turning to it.</summary>
+    public TimeSpan WaitFor(Instant now, GroupSnapshot view)
+    {
+        var turn = Stagger.TurnOf(view, isFirstLeader: _changedAt is null);
+        return turn + (SpreadFor(now) * Random.Shared.NextDouble());
+    }
+
+    /// <summary>The longest wait beyond the node's turn.</summary>
+    public TimeSpan SpreadFor(Instant now)
     {
         _changes = _changedAt is { } before && now - before < Calm ? _changes + 1 : 0;
         _changedAt = now;
-        var spread = (FirstSpread * Math.Pow(2, Math.Min(_changes, 16))) + (SpreadPerMember * members);
+        var spread = FirstSpread * Math.Pow(2, Math.Min(_changes, 16));
         return spread < MaxSpread ? spread : MaxSpread;
     }
 }

@@ -32,7 +32,7 @@ internal sealed class StewardLink(
     private CancellationTokenSource _ended = new();
     private Member? _leader;
     private ulong _lineage;
-    private TimeSpan _spread;
+    private TimeSpan _wait;
     // Whether the steward said anything on the last stream: then the next try begins with the short pause again.
     private bool _heard;
 
@@ -51,7 +51,7 @@ internal sealed class StewardLink(
             (former, _ended) = (_ended, new CancellationTokenSource());
             (_leader, _lineage) = (leader, view.Token.Lineage);
             if (leader is not null)
-                _spread = _pace.SpreadFor(clock.Now(), view.Size);
+                _wait = _pace.WaitFor(clock.Now(), view);
         }
         // On the pool: whoever follows the view must not run what waits for this. The run may hold its token still, so it is left undisposed.
         _ = former.CancelAsync();
@@ -64,20 +64,20 @@ internal sealed class StewardLink(
         {
             Member? leader;
             CancellationToken ended;
-            TimeSpan spread;
+            TimeSpan wait;
             lock (_gate)
-                (leader, ended, spread) = (_leader, _ended.Token, _spread);
+                (leader, ended, wait) = (_leader, _ended.Token, _wait);
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(ended, stopping);
             if (leader is null)
                 await PauseAsync(Timeout.InfiniteTimeSpan, linked.Token);
             else
-                await AttendAsync(leader, spread, linked.Token);
+                await AttendAsync(leader, wait, linked.Token);
         }
     }
 
-    private async Task AttendAsync(Member leader, TimeSpan spread, CancellationToken ended)
+    private async Task AttendAsync(Member leader, TimeSpan wait, CancellationToken ended)
     {
-        await PauseAsync(spread * Random.Shared.NextDouble(), ended);
+        await PauseAsync(wait, ended);
         var (backoff, failures) = (options.ReconnectBackoff, 0L);
         while (!ended.IsCancellationRequested)
         {

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Crux.Services;
 using Crux.Store.Discovery;
 using Crux.Store.Keepers;
 using Crux.Store.Wire;
@@ -55,6 +56,9 @@ internal sealed class InfoClient(InfoSession session, GroupInfoOptions options, 
                     break;
             }
             session.Locator.Suggest(reply.Leader);
+            // Every node may have a watch, and they all break together. Their handshakes must not hold up the keepers' election.
+            if (request.Changes is not null && session.Keeper.View.Replica == 0)
+                await Task.Delay(Stagger.RetryDelayOf(session.Peers.View), clock.Time, cancellationToken);
             await Signal.WaitAsync(change, pause < Until(deadline) ? pause : Until(deadline), clock, cancellationToken);
             pause = TimeSpan.FromTicks(Math.Clamp(2 * pause.Ticks, FirstPause.Ticks, LongestPause.Ticks));
         }

@@ -11,7 +11,9 @@ internal static class ReplyStream
     public static async Task WriteAsync(Reply reply, IServerStreamWriter<Reply> stream, CancellationToken cancellationToken)
     {
         var items = reply.Items.ToList();
-        reply.Items.Clear();
+        // A reply without items may be shared among watchers.
+        if (items.Count > 0)
+            reply.Items.Clear();
         var (part, bytes) = (reply, 0);
         foreach (var item in items)
         {

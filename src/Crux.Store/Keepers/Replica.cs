@@ -258,12 +258,15 @@ internal sealed class Replica
     private void AnswerPolls(Instant now)
     {
         var kept = 0;
+        // Thousands of nodes may ask the same. Nobody changes a reply, so they can share it.
+        var replies = new Dictionary<(string Prefix, long After), Reply>();
         for (var i = 0; i < _polls.Count; i++)
         {
             var poll = _polls[i];
             if (poll.After != State.Revision || now >= poll.Until)
             {
-                var reply = State.History.Read(poll.Prefix, poll.After);
+                if (!replies.TryGetValue((poll.Prefix, poll.After), out var reply))
+                    replies[(poll.Prefix, poll.After)] = reply = State.History.Read(poll.Prefix, poll.After);
                 if (reply.Code != ReplyCode.Ok || reply.Batches.Count > 0 || now >= poll.Until)
                 {
                     poll.Answer(reply);

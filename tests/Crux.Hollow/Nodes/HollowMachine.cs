@@ -45,7 +45,7 @@ internal sealed class HollowMachine : IDisposable
 
         var self = _process.Keys.Members[Number] with { Incarnation = incarnation };
         Node ??= new HollowNode(self, _identity, _directory, flock, _process);
-        Node.View.Show(flock);
+        Node.Show(flock);
     }
 
     public void Dispose()

@@ -4,7 +4,6 @@ using Crux.Hollow.Site;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Health;
 using Crux.Machines.Registry;
-using Crux.Node.Confab;
 using Crux.Node.Security;
 using Crux.Node.Systems;
 using Crux.Placement;
@@ -24,11 +23,14 @@ namespace Crux.Hollow.Nodes;
 /// </summary>
 internal sealed class HollowNode : IDisposable
 {
+    private const int NodesPerWatcher = 5;
+
     /// <summary>Long enough for the real nodes' views to count it.</summary>
     private static readonly TimeSpan JoinTime = TimeSpan.FromSeconds(1.2);
 
     private readonly CancellationTokenSource _off = new();
     private readonly Lazy<SslServerAuthenticationOptions> _server;
+    private readonly HollowView _view;
     private readonly PeerChannels _channels;
     private readonly CountedPeers _peers;
     private readonly HollowPicket _picket;
@@ -40,11 +42,11 @@ internal sealed class HollowNode : IDisposable
         var operators = new OperatorBoard(process.OperatorKey);
         var uuid = Id128.Read(Convert.FromHexString(flock.Uuid));
         Address = self.Address.ToIPAddress();
-        View = new HollowView(options.Flock, self, process.Keys.Layout.Nodes);
-        _channels = new PeerChannels(new PeerTls(identity, View, operators), self.Address, (_, _) => { }, KernelNetwork.Instance);
+        _view = new HollowView(options.Flock, self, process.Keys.Layout.Nodes);
+        _channels = new PeerChannels(new PeerTls(identity, _view, operators), self.Address, (_, _) => { }, process.Network);
         _peers = new CountedPeers(_channels);
         _server = new(() => PinnedCertificate.ServerOptions(identity.Certificate, _ => true));
-        var heartbeater = new HeartbeaterDriver(View, options.FlockId, new HealthOptions(), clock, process.Loggers);
+        var heartbeater = new HeartbeaterDriver(_view, options.FlockId, new HealthOptions(), clock, process.Loggers);
         Context = new NodeContext
         {
             Options = options,
@@ -59,13 +61,13 @@ internal sealed class HollowNode : IDisposable
                 Version = self.Version,
             },
             FlockDirectory = directory,
-            View = View,
+            View = _view,
             Peers = _peers,
             Certificate = identity.Certificate,
             Orders = new HollowOrders(new FlockAuthority(options.Bloc, options.Flock, uuid, 0, process.OperatorKey)),
             Operators = operators,
             Heartbeater = heartbeater,
-            Reeve = new ReeveDriver(View, heartbeater, _peers, new ReeveOptions(), clock, process.Loggers),
+            Reeve = new ReeveDriver(_view, heartbeater, _peers, new ReeveOptions(), clock, process.Loggers),
             Rules = new RuleBoard(),
             Calls = new CallLog(clock.Time),
             Events = new OperatorEvents(clock.Time),
@@ -77,8 +79,6 @@ internal sealed class HollowNode : IDisposable
     }
 
     public IPAddress Address { get; }
-
-    public HollowView View { get; }
 
     public NodeContext Context { get; }
 
@@ -93,6 +93,12 @@ internal sealed class HollowNode : IDisposable
         Connected = Context.Reeve.Current.Steward == StewardPhase.Ready ? 1 : 0,
         ReceivedBytes = _peers.Bytes,
     };
+
+    public void Show(RealFlock flock)
+    {
+        _view.Show(flock);
+        _channels.Keep(_view.Current);
+    }
 
     public void Dispose()
     {
@@ -115,7 +121,8 @@ internal sealed class HollowNode : IDisposable
         heartbeater.Start();
         reeve.Start();
         // As a program that reads its settings through the library would: from now on the node watches the store.
-        Context.Get<ManifestSystem>().Mirror.Find("any1");
+        if (SiteLayout.NumberOf(Address) % NodesPerWatcher == 0)
+            Context.Get<ManifestSystem>().Mirror.Find("any1");
         await Loops.UntilFirstEndsAsync(off, Context.Systems.Select<INodeSystem, Func<CancellationToken, Task>>(system => system.RunAsync));
     }
 }

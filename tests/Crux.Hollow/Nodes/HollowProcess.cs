@@ -33,6 +33,8 @@ internal sealed class HollowProcess
 
     public ReadOnlyMemory<byte> OperatorKey { get; }
 
+    public HandshakeLimit Network { get; } = new();
+
     public string States => _files.States;
 
     /// <summary>Null if the node is in another process, or is switched off.</summary>

@@ -166,7 +166,7 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
     private async Task WhenAllServeAsync()
     {
         await site.WhenAsync($"{Instances} instances serve", tally => tally.Live == Instances && tally.Serving == Instances);
-        await UntilAsync(["ps"], output => output.Split(" serving ").Length - 1 == Instances);
+        await UntilAsync(["ps"], output => output.Contains($"\n{Instances} instances: {Instances} serving,", StringComparison.Ordinal));
     }
 
     private async Task UntilAsync(string[] arguments, Func<string, bool> holds) => await Eventually.HoldsAsync(Limit, async () =>

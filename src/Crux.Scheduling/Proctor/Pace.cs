@@ -1,0 +1,30 @@
+namespace Crux.Scheduling.Proctor;
+
+/// <summary>
+/// How long proctor waits before it repeats work whose cost grows with the flock. What happens meanwhile is then handled in one go.
+/// Each wait is a few times the cost of the work, and there is none in a small flock.
+/// </summary>
+internal static class Pace
+{
+    /// <summary>A shorter wait would batch nothing, because the driver waits as long between two steps.</summary>
+    private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Well below the time after the last node's arrival at which a new proctor begins to act.</summary>
+    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
+
+    /// <summary>When reports may have a service planned again.</summary>
+    public static Instant AfterPlan(Instant now, int instances) => After(now, TimeSpan.FromMicroseconds(300) * instances);
+
+    /// <summary>The same while proctor only waits for the nodes, and its plans are merely shown.</summary>
+    /// <param name="nodes">All that it knows.</param>
+    public static Instant AfterPlanAtStart(Instant now, int nodes) =>
+        now + (TimeSpan.FromMilliseconds(4) * nodes) is var until && until - now > Longest ? until : Instant.Zero;
+
+    /// <summary>When further nodes may be added or removed. That makes a new table of all reservations.</summary>
+    public static Instant AfterNodeChange(Instant now, int nodes) => After(now, TimeSpan.FromMicroseconds(400) * nodes);
+
+    /// <summary>When the next shares may be sent. Each costs a node a write to its disk.</summary>
+    public static Instant AfterShares(Instant now, int shares) => After(now, TimeSpan.FromMicroseconds(400) * shares);
+
+    private static Instant After(Instant now, TimeSpan wait) => wait < Shortest ? Instant.Zero : now + (wait < Longest ? wait : Longest);
+}

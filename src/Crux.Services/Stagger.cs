@@ -1,0 +1,34 @@
+namespace Crux.Services;
+
+/// <summary>
+/// Spreads over time what all nodes of a flock would do in the same moment, such as connecting to a new leader.
+/// The times grow with the flock. With a few dozen nodes they are too short to notice.
+/// </summary>
+public static class Stagger
+{
+    /// <summary>About the time in which a node with two cores accepts one connection and its first reports.</summary>
+    public static readonly TimeSpan PerMember = TimeSpan.FromMilliseconds(3);
+
+    /// <summary>For the first leader that a daemon sees. It is shorter, because this daemon may be the only one that has started.</summary>
+    public static readonly TimeSpan FirstPerMember = TimeSpan.FromMilliseconds(1);
+
+    /// <summary>The time in which one node can accept a connection from every member.</summary>
+    public static TimeSpan SpreadOf(GroupSnapshot view) => PerMember * view.Size;
+
+    /// <summary>
+    /// How long this node waits before it calls a new leader. All of a node's streams get the same time, since they share a connection.
+    /// </summary>
+    public static TimeSpan TurnOf(GroupSnapshot view, bool isFirstLeader)
+    {
+        // Ids are hashes, so this is uniform, and another order for each leader.
+        var place = (view.Self.Low ^ (view.Leader?.High ?? 0)) / (double)ulong.MaxValue;
+        return IsCentral(view) ? TimeSpan.Zero : (isFirstLeader ? FirstPerMember : PerMember) * view.Size * place;
+    }
+
+    /// <summary>A further wait before a failed call is repeated, for a failure that all nodes may have seen at once.</summary>
+    public static TimeSpan RetryDelayOf(GroupSnapshot view) =>
+        IsCentral(view) ? TimeSpan.Zero : FirstPerMember * view.Size * Random.Shared.NextDouble();
+
+    /// <summary>Whether this node is one of the few that the others wait for. Those never wait for a turn.</summary>
+    public static bool IsCentral(GroupSnapshot view) => view.Leader == view.Self || view.Voters.Contains(view.Self);
+}
