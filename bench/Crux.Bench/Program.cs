@@ -49,7 +49,7 @@ Bench[] benches =
     StoreContest.Bench,
     PasticheBench.Bench,
     BegatContest.Bench,
-    DatacenterBench.Bench, DatacenterBench.WithEtcd,
+    DatacenterBench.Bench, DatacenterBench.WithOutages, DatacenterBench.WithEtcd,
 ];
 // A run of all benches gets the rows of 'changes' with those of 'placement'.
 var chosen = benches.Where(bench => args.Length == 0 ? bench != ChangeCost.Bench : args.Contains(bench.Name)).ToArray();

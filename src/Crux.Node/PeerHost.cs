@@ -28,7 +28,9 @@ internal sealed class PeerHost : IAsyncDisposable
     private static readonly TimeSpan HandshakeLimit = TimeSpan.FromSeconds(5);
     // Later than who called: one of both is enough, and pings were a tenth of all that a quiet node sends.
     private static readonly TimeSpan KeepAliveDelay = TimeSpan.FromSeconds(45);
-    private static readonly TimeSpan KeepAliveLimit = TimeSpan.FromSeconds(5);
+
+    /// <summary>As long as a caller waits for its own ping. A busy node that is cut off costs both sides a handshake and a full report.</summary>
+    private static readonly TimeSpan KeepAliveLimit = TimeSpan.FromSeconds(20);
 
     private readonly Turnstile _turnstile = new();
     private readonly NetAddress _address;

@@ -77,6 +77,22 @@ public sealed class PlannerTests
         Assert.All(Slots(plans).CountBy(slot => slot.Node), node => Assert.Equal(2, node.Value));
     }
 
+    // The planner scans the nodes for a few instances, and builds heaps for many.
+    [Theory]
+    [InlineData("")]
+    [InlineData("apart node")]
+    [InlineData("prefer label(nvme)")]
+    [InlineData("where cores > 5 { cpu 2 }")]
+    public void The_first_instances_go_to_the_same_nodes_whatever_the_count(string rules)
+    {
+        var before = Planner.Plan(Input("run z1 x7 where cores < 12 { cpu 3 }", Nodes(20)));
+
+        Assert.Equal(SlotsOf(count: 12).Take(8), SlotsOf(count: 8));
+
+        IEnumerable<Slot> SlotsOf(int count) => Planner.Plan(Input($"run z1 x7 where cores < 12 {{ cpu 3 }}\nrun a1 x{count} {rules}", Nodes(20), before))
+            .Single(plan => plan.Service.Name == "a1").Slots;
+    }
+
     [Fact]
     public void Random_plans_keep_their_rules_do_not_depend_on_order_and_move_only_what_lost_its_node()
     {

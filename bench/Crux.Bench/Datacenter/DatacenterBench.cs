@@ -2,7 +2,10 @@ using System.Globalization;
 
 namespace Crux.Bench.Datacenter;
 
-/// <summary>The day of a datacenter at two sizes. bench/README.md describes the method.</summary>
+/// <summary>
+/// The day of a datacenter at two sizes. It is two benchmarks, because on two cores the whole day takes more than ten minutes.
+/// bench/README.md describes the method.
+/// </summary>
 internal static class DatacenterBench
 {
     /// <summary>The larger size, for a machine with less memory or for a look beyond. A multiple of 500.</summary>
@@ -10,43 +13,63 @@ internal static class DatacenterBench
 
     private const int SmallNodes = 500, LargeNodes = 5_000;
 
-    private const string Story =
-        "One leader and hollow nodes with 20 instances each go through a day: all connect at once, the lists are applied, single lines "
-        + "change, a service of 1,000 is rolled out, a rack is lost, the leader is killed, and all power is lost. "
-        + "Real: the leader and three more nodes, as processes with all of fulcrum's systems and a real flock among them; and on each hollow "
-        + "node the dean, the checks of signatures, the reeve, the registration of instances, the report of files, a watch on the store, and TLS. "
-        + "Not real: no instance has a process; the hollow nodes share two processes, keep their state in memory, and get their membership "
-        + "from a file, so the leader does not gossip with them.";
+    private const string Start = "One leader has hollow nodes with 20 instances each. All connect at once, and the lists are applied. ";
 
-    public static Bench Bench { get; } = Create("datacenter", "Three of the real nodes are the keepers.", usesEtcd: false);
+    private const string Changes = "Then single lines change, and the leader is killed. ";
 
-    public static Bench WithEtcd { get; } = Create("datacenter-etcd", "One etcd is the store.", usesEtcd: true);
+    private const string Outages = "Then a service of 1,000 is rolled out, a rack is lost and returns, and all power is lost. ";
 
-    private static int? ChosenNodes => int.TryParse(Environment.GetEnvironmentVariable(NodesVariable), CultureInfo.InvariantCulture, out var nodes)
-        ? Math.Max(1, nodes / SmallNodes) * SmallNodes
-        : null;
+    private const string WhatIsReal =
+        " Real: the leader and three more nodes, as processes with all of fulcrum's systems and a real flock among them; and on each "
+        + "hollow node the dean, the checks of signatures, the reeve, the registration of instances, the report of files, and TLS. "
+        + "One hollow node in five watches the store. "
+        + "Not real: no instance has a process; the hollow nodes share three processes and the leader's cores, take turns for handshakes "
+        + "and shares, keep their state in memory, and get their membership from a file, so the leader does not gossip with them. "
+        + "The leader's CPU includes its answers to an operator who asks every few seconds.";
 
-    private static Bench Create(string name, string store, bool usesEtcd) => new(name, $"{Story} {store}", token => RunAsync(usesEtcd, token))
+    private const string Keepers = "Three of the real nodes are the keepers.";
+
+    public static Bench Bench { get; } = Create("datacenter", Changes + Keepers, token => RunChangesAsync(usesEtcd: false, token));
+
+    public static Bench WithEtcd { get; } =
+        Create("datacenter-etcd", Changes + "One etcd is the store.", token => RunChangesAsync(usesEtcd: true, token));
+
+    public static Bench WithOutages { get; } = Create("datacenter-outage", Outages + Keepers, RunOutagesAsync);
+
+    private static int? ChosenNodes =>
+        int.TryParse(Environment.GetEnvironmentVariable(NodesVariable), CultureInfo.InvariantCulture, out var nodes)
+            ? Math.Max(1, nodes / SmallNodes) * SmallNodes
+            : null;
+
+    private static Bench Create(string name, string story, Func<CancellationToken, Task<IReadOnlyList<Row>>> run) =>
+        new(name, Start + story + WhatIsReal, run) { NotKept = ChosenNodes is null ? null : $"Not kept, because {NodesVariable} is set." };
+
+    private static async Task<IReadOnlyList<Row>> RunChangesAsync(bool usesEtcd, CancellationToken cancellationToken)
     {
-        NotKept = ChosenNodes is null ? null : $"Not kept, because {NodesVariable} is set.",
-    };
+        var small = await RunAsync(SmallNodes);
+        var large = await RunAsync(ChosenNodes ?? LargeNodes);
+        return [.. DayRows.OfAims(small, large), .. DayRows.OfParts(small), .. DayRows.OfParts(large)];
 
-    private static async Task<IReadOnlyList<Row>> RunAsync(bool usesEtcd, CancellationToken cancellationToken)
-    {
-        if (Environment.GetEnvironmentVariable("ONLY") is { } only)
+        async Task<DayRun> RunAsync(int nodes)
         {
-            await using var one = await DayRun.StartAsync(int.Parse(only, CultureInfo.InvariantCulture), usesEtcd, cancellationToken);
-            await one.RunAsync();
-            if (Environment.GetEnvironmentVariable("NOPOWER") is null)
-                await one.RestorePowerAsync();
-            return [.. DayRows.Of(one, one)];
+            await using var run = await DayRun.StartAsync(nodes, usesEtcd, cancellationToken);
+            await run.FillAsync();
+            await run.ChangeLinesAsync();
+            await run.KillLeaderAsync();
+            return run;
         }
-        await using var small = await DayRun.StartAsync(SmallNodes, usesEtcd, cancellationToken);
-        await small.RunAsync();
-        await using var large = await DayRun.StartAsync(ChosenNodes ?? LargeNodes, usesEtcd, cancellationToken);
-        await large.RunAsync();
+    }
+
+    private static async Task<IReadOnlyList<Row>> RunOutagesAsync(CancellationToken cancellationToken)
+    {
+        await using var small = await DayRun.StartAsync(SmallNodes, usesEtcd: false, cancellationToken);
+        await small.FillAsync();
+        await small.RunUntilPowerCutAsync();
+        await using var large = await DayRun.StartAsync(ChosenNodes ?? LargeNodes, usesEtcd: false, cancellationToken);
+        await large.FillAsync();
+        await large.RunUntilPowerCutAsync();
         // Together, to stay under ten minutes. The small site has no process while the large one is measured.
         await Task.WhenAll(small.RestorePowerAsync(), large.RestorePowerAsync());
-        return [.. DayRows.Of(small, large)];
+        return [.. DayRows.OfParts(small), .. DayRows.OfParts(large)];
     }
 }

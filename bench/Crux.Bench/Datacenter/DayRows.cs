@@ -10,7 +10,7 @@ internal static class DayRows
 
     private static readonly TimeSpan FailoverAim = TimeSpan.FromSeconds(30);
 
-    public static IEnumerable<Row> Of(DayRun small, DayRun large)
+    public static IEnumerable<Row> OfAims(DayRun small, DayRun large)
     {
         var size = Invariant($"{large.Nodes:N0} nodes");
         var against = Invariant($"{size} against {small.Nodes:N0}");
@@ -33,10 +33,11 @@ internal static class DayRows
             MedianMs(large, DayRun.Resting),
             "ms",
             QuestionAim);
-        yield return Row.OfCount($"the store at {size}", Invariant($"{large.StoreBytes / 1048576.0:0.0} MiB"));
-        foreach (var row in new[] { small, large }.SelectMany(run => Answers(run).Concat(Parts(run))))
-            yield return row;
     }
+
+    public static IEnumerable<Row> OfParts(DayRun run) => Answers(run).Concat(Parts(run)).Append(Row.OfCount(
+        Invariant($"{run.Nodes:N0} nodes: the store; the leader's peak memory"),
+        Invariant($"{run.StoreBytes / 1048576.0:0.0} MiB; {run.LeaderPeakBytes / 1e9:0.00} GB")));
 
     private static Row Rate(DayRun run)
     {

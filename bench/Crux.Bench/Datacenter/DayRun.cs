@@ -25,7 +25,7 @@ internal sealed class DayRun : IAsyncDisposable
     {
         _site = site;
         _day = new DatacenterDay(site, new SiteLists(site.Files.Folder, NodesPerTeam), cancellationToken);
-        Watch = new OperatorWatch(site.Real, "5s", cancellationToken);
+        Watch = new OperatorWatch(site.Real, "5s", pause: TimeSpan.FromSeconds(3), cancellationToken);
     }
 
     public int Nodes => _site.Layout.Nodes;
@@ -55,12 +55,16 @@ internal sealed class DayRun : IAsyncDisposable
     public static async Task<DayRun> StartAsync(int nodes, bool usesEtcd, CancellationToken cancellationToken) =>
         new(await HollowSite.StartAsync(nodes, usesEtcd, cancellationToken), cancellationToken);
 
-    /// <summary>The day until all power is lost.</summary>
-    public async Task RunAsync()
+    public async Task FillAsync()
     {
         await WatchAsync("all nodes connect", () => _day.ConnectAsync(Nodes));
         await WatchAsync(Applying, _day.ApplyAsync);
         await _day.WhenQuietAsync();
+        StoreBytes = (await _site.Real.JsonAsync("info", "status")).GetProperty("sizeBytes").GetInt64();
+    }
+
+    public async Task ChangeLinesAsync()
+    {
         for (var question = 0; question < QuestionsAtRest; question++)
             await Watch.AskAsync(Resting, OperatorWatch.PsOfOne);
         // The first change compiles the code of a rollout.
@@ -68,15 +72,22 @@ internal sealed class DayRun : IAsyncDisposable
         Note(Resting, await _day.RestAsync(RestTime));
         var lines = Note($"{Lines} lines change, one at a time", await _day.ChangeLinesAsync(Lines));
         OneLine = lines.Minus(Rest.Times(lines.Seconds / Rest.Seconds)).Times(1.0 / Lines);
-        await WatchAsync("a service of 1,000 is rolled out", _day.RollOutAsync);
-        await WatchAsync("a rack is lost and returns", _day.LoseRackAsync);
-        StoreBytes = (await _site.Real.JsonAsync("info", "status")).GetProperty("sizeBytes").GetInt64();
+    }
 
+    public async Task KillLeaderAsync()
+    {
         var leader = _site.Real.Leader.Process;
         LeaderCpuSeconds = leader.CpuSeconds;
         NotePeak();
         Failover = await Watch.DuringAsync("the leader is killed", () => _day.ReplaceLeaderAsync(() => leader.Signal(LabSignal.Kill)));
         Console.WriteLine(Invariant($"    {Nodes:N0} nodes, the next leader plans: {Failover.TotalSeconds:0.0} s"));
+        NotePeak();
+    }
+
+    public async Task RunUntilPowerCutAsync()
+    {
+        await WatchAsync("a service of 1,000 is rolled out", _day.RollOutAsync);
+        await WatchAsync("a rack is lost and returns", _day.LoseRackAsync);
         NotePeak();
         await _day.CutPowerAsync();
     }

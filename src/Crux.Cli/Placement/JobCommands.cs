@@ -20,6 +20,7 @@ internal static class JobCommands
             var jobs = state.Services.Where(service => service.Job is not null).ToList();
             if (state.Unavailable.Length > 0)
                 throw new Failure(ExitCode.Refused, state.Unavailable);
+            PlacementText.DemandPlanned(state, wanted);
             if (wanted.Length > 0 && jobs.Count == 0)
                 throw new Failure(ExitCode.No, $"No list has a job '{wanted}'. 'crux jobs' shows them.");
             run.Answer(() => new JobsJson(jobs.ConvertAll(JobsJson.Of)), screen => Write(screen, jobs.ConvertAll(JobsJson.Of), withRuns: wanted.Length > 0));

@@ -37,6 +37,16 @@ internal static class PlacementText
             yield return $"Proctor is on hold. {hold.Reason} See 'crux hold'.";
         if (state.StoreProblem.Length > 0)
             yield return $"Proctor can't store its decisions, so changes wait. {state.StoreProblem}";
+        if (state.Unplanned > 0)
+            yield return $"Proctor has yet to plan {Count(state.Unplanned, "service")}.";
+    }
+
+    /// <summary>Fails if the service is listed and missing from the answer, which would otherwise read as an unknown name.</summary>
+    /// <param name="name">Empty if the request named no service.</param>
+    public static void DemandPlanned(PlacementState state, string name)
+    {
+        if (name.Length > 0 && state is { Unplanned: > 0, Services.Count: 0 })
+            throw new Failure(ExitCode.Refused, $"Proctor has yet to plan '{name}'. Try again in a moment.");
     }
 
     public static void WarnOfProctor(CommandRun run, PlacementState state)

@@ -100,6 +100,7 @@ internal static class UpdateVerbs
         var state = await client.GetStateAsync(new StateRequest { Service = name, OmitInstances = true }, cancellationToken);
         if (state.Unavailable.Length > 0)
             throw new Failure(ExitCode.Refused, state.Unavailable);
+        PlacementText.DemandPlanned(state, name);
         client.Run.Warn(state.Holding);
         var services = state.Services.Where(service => service.Rollout is not null).ToList();
         return services.Count > 0 || name.Length == 0 ? services : throw new Failure(ExitCode.No, state.Services is [{ Job: not null }]

@@ -20,6 +20,7 @@ internal static class WhyCommand
             var state = await client.GetStateAsync(new StateRequest { Service = wanted }, stop);
             if (state.Unavailable.Length > 0)
                 throw new Failure(ExitCode.Refused, state.Unavailable);
+            PlacementText.DemandPlanned(state, wanted);
             var service = state.Services.FirstOrDefault() ?? throw new Failure(ExitCode.No, DescribeUnlisted(wanted, state));
             run.Answer(
                 () => new ExplanationJson(

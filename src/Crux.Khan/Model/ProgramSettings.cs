@@ -73,5 +73,17 @@ public sealed record ProgramSettings
     public bool IsInstalled => Image is null && Executable is ['/', ..];
 
     /// <summary>The port numbers that the statement fixes.</summary>
-    public IEnumerable<int> FixedPorts => Ports.Any(port => port.Number > 0) ? Ports.Select(port => port.Number).Where(number => number > 0) : [];
+    public IEnumerable<int> FixedPorts
+    {
+        get
+        {
+            // The planner asks for each instance, and most have none, so that case allocates nothing.
+            for (var place = 0; place < Ports.Count; place++)
+            {
+                if (Ports[place].Number > 0)
+                    return Ports.Select(port => port.Number).Where(number => number > 0);
+            }
+            return [];
+        }
+    }
 }

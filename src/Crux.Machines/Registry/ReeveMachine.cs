@@ -19,6 +19,7 @@ public sealed class ReeveMachine
     private readonly StewardReports _reports;
     private readonly UpdateIntake _intake;
     private readonly RefreshPlan _refresh;
+    private readonly RefreshLimit _refreshLimit = new();
     // Whose entries were dropped when they left the view: should they come back, the steward has to say them again.
     private readonly SortedSet<NodeId> _dropped = [];
     private readonly SortedSet<string> _touched = new(StringComparer.Ordinal);
@@ -63,7 +64,8 @@ public sealed class ReeveMachine
     public bool IsStandby => _standby.IsOn;
 
     /// <summary>When <see cref="Tick"/> has something to do next.</summary>
-    public Instant NextDeadline => Instant.Min(_interests.NextLapse, _reports.IsAttached ? Instant.Min(_reports.Due, _refresh.Due) : Instant.Never);
+    public Instant NextDeadline => Instant.Min(
+        _interests.NextLapse, _reports.IsAttached ? Instant.Min(_reports.Due, Instant.Min(_refresh.Due, _refreshLimit.Due)) : Instant.Never);
 
     /// <summary>Takes a newer view. Entries of nodes that have left it are dropped at once.</summary>
     public void See(Instant now, GroupSnapshot view, ReeveOutbox outbox)
@@ -94,6 +96,7 @@ public sealed class ReeveMachine
         // Until a steward has told everything again, what came back is not known here.
         if (isRefresh)
             _standby.IsWhole = false;
+        isRefresh = isRefresh && _refreshLimit.TryAsk(now, _cache.Count);
         if (isOtherwise || isRefresh)
             ReportInterest(isRefresh, outbox);
         if (before.Leader is null != view.Leader is null || before.IsPartial != view.IsPartial)
@@ -161,6 +164,7 @@ public sealed class ReeveMachine
     {
         _intake.Restart();
         _refresh.Stop();
+        _refreshLimit.Cancel();
         _dropped.Clear();
         _reports.Attach(now, outbox);
         ReportInterest(refresh: false, outbox);
@@ -204,7 +208,7 @@ public sealed class ReeveMachine
     /// <summary>Hands over the whole registry to the steward that this node becomes, or null where it is not known. Only what is followed here is kept.</summary>
     public Inheritance? Inherit(ReeveOutbox outbox)
     {
-        var inheritance = _standby.IsWhole ? new Inheritance([.. _cache.All]) : null;
+        var inheritance = _standby.IsWhole && _refreshLimit.Due == Instant.Never ? new Inheritance([.. _cache.All]) : null;
         if (_standby.IsOn)
         {
             _standby.End();
@@ -228,7 +232,8 @@ public sealed class ReeveMachine
         if (_interests.Apis.Length != apisBefore && !_standby.IsOn)
             ReportInterest(refresh: false, outbox);
         _reports.Tick(now, outbox);
-        if (_reports.IsAttached && _refresh.TakeDue(now) && _intake.IsWorthAsking)
+        var wantsRefresh = _reports.IsAttached && ((_refresh.TakeDue(now) && _intake.IsWorthAsking) || now >= _refreshLimit.Due);
+        if (wantsRefresh && _refreshLimit.TryAsk(now, _cache.Count))
             ReportInterest(refresh: true, outbox);
         Settle(outbox);
     }

@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Crux.Node.Systems;
 using Crux.Picket;
 using Crux.Scheduling;
@@ -71,21 +72,34 @@ internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<
     private async Task AttendAsync(Member leader, CancellationToken cancellationToken)
     {
         using var call = new ProctorPeers.ProctorPeersClient(node.Peers.Connect(leader)).Attend(cancellationToken: cancellationToken);
-        await Loops.UntilFirstEndsAsync(cancellationToken, token => ReadAsync(call.ResponseStream, token), token => WriteAsync(call.RequestStream, token));
+        // Each share is complete, so a node that is slower than proctor skips to the newest. Leases never wait for the disk.
+        var shares = Channel.CreateBounded<Share>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+        await Loops.UntilFirstEndsAsync(
+            cancellationToken,
+            token => ReadAsync(call.ResponseStream, shares.Writer, token),
+            token => TakeAsync(shares.Reader, token),
+            token => WriteAsync(call.RequestStream, token));
     }
 
-    private async Task ReadAsync(IAsyncStreamReader<ProctorMessage> messages, CancellationToken cancellationToken)
+    private async Task ReadAsync(IAsyncStreamReader<ProctorMessage> messages, ChannelWriter<Share> shares, CancellationToken cancellationToken)
     {
         var codec = new ShareCodec();
         await foreach (var message in messages.ReadAllAsync(cancellationToken))
         {
             _notice = message.Notice ?? _notice;
-            if (codec.Decode(message) is { } share && !dean.Take(share))
-                return;
+            if (codec.Decode(message) is { } share)
+                shares.TryWrite(share);
             if (message.Lease is { } lease)
                 await dean.ExtendLeasesAsync(lease, cancellationToken);
-            _delay = FirstDelay;
+            if (message is { Share: null, Part: null })
+                _delay = FirstDelay;
         }
+    }
+
+    private async Task TakeAsync(ChannelReader<Share> shares, CancellationToken cancellationToken)
+    {
+        while (dean.Take(await shares.ReadAsync(cancellationToken)))
+            _delay = FirstDelay;
     }
 
     private async Task WriteAsync(IAsyncStreamWriter<DeanReport> reports, CancellationToken cancellationToken)

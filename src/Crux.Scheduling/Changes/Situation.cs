@@ -69,10 +69,12 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
     public ServiceInput InputFor(ListedService service, IReadOnlyList<PlacedInstance> instances, VolumeBook volumes)
     {
         var preferred = instances.OrderBy(instance => (instance.Assignment.Digest != service.Digest, GivesWay(instance))).ToList();
-        var outdated = preferred.DistinctBy(instance => instance.Slot).Where(instance => instance.Assignment.Digest != service.Digest);
+        var outdated = preferred.Count == 0 || preferred[^1].Assignment.Digest == service.Digest
+            ? []
+            : preferred.DistinctBy(instance => instance.Slot).Where(instance => instance.Assignment.Digest != service.Digest);
         var orders = Intent.StopOrders.Values.Where(order => order.Covers(service)).ToList();
-        var isOrdered = instances.ToLookup(instance => orders.Exists(order => order.Covers(instance.Node)));
-        var pinned = preferred.Take(1).Except(isOrdered[true]).Where(instance => IsPinned(instance, service)).ToList();
+        var ordered = orders.Count == 0 ? [] : instances.Where(instance => orders.Exists(order => order.Covers(instance.Node))).ToList();
+        var pinned = preferred.Take(1).Except(ordered).Where(instance => IsPinned(instance, service)).ToList();
         var candidates = pinned.Count > 0 ? pinned : preferred;
         return new ServiceInput(Confine(StatementOf(service)), [.. candidates.Select(instance => instance.Slot)])
         {
@@ -80,7 +82,7 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
             Refusals = Refusals.Active(service.Name, Now),
             Bound = volumes.Bound,
             Pinned = pinned.Select(instance => instance.Assignment.Index).ToHashSet(),
-            Expendable = isOrdered[true].Select(instance => instance.Node).ToHashSet(),
+            Expendable = ordered.Select(instance => instance.Node).ToHashSet(),
         };
     }
 

@@ -23,7 +23,7 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
             return null;
         signatures = signatures.With(HordeBook.Of(offer.Hordes));
         var known = Stored.Assignments.ToDictionary(it => it.Spec.Id);
-        var offered = offer.Lists.Select(raw => new Document(raw.Memory).List).Select(list => (List: list, Problem: signatures.CheckList(list))).ToList();
+        var offered = offer.Lists.Select(raw => new Document(raw.Memory).List).ToList();
         var stored = new StoredShare
         {
             Version = Version,
@@ -67,7 +67,7 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
     }
 
     // Files that can't be verified stay as they are.
-    private static void TakeFiles(StoredShare stored, Share offer, List<(AppliedList List, string? Problem)> offered, Signatures signatures)
+    private static void TakeFiles(StoredShare stored, Share offer, List<AppliedList> offered, Signatures signatures)
     {
         foreach (var (place, old) in stored.Assignments.Index().Where(it => !IsWanted(offer, it.Item.Assignment, it.Item.Spec.FilesDigest)).ToList())
         {
@@ -80,16 +80,19 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
 
     private static bool IsWanted(Share offer, Assignment assignment, string filesDigest) => (offer.Duties?.FilesDigests.GetValueOrDefault(assignment.Digest) ?? filesDigest) == filesDigest;
 
-    private static (ListedService? Service, string Reason) Resolve(Assignment assignment, List<(AppliedList List, string? Problem)> offered, Share offer, Signatures signatures)
+    private static (ListedService? Service, string Reason) Resolve(Assignment assignment, List<AppliedList> offered, Share offer, Signatures signatures)
     {
+        // A share repeats the documents of all that the node has yet to report, so only those that are used are verified.
         var matches =
-            from it in offered.OrderBy(it => it.Problem is not null)
-            from listed in it.List.Services
+            from list in offered
+            from listed in list.Services
             where listed.Name == assignment.Service
             from version in offer.Supplements.Where(more => more.Service == listed.Name).Select(more => listed.With(Document.Of(more.Artifact), Document.Of(more.Manifest))).Prepend(listed)
             where version.Problem is null && version.Digest == assignment.Digest && IsWanted(offer, assignment, version.FilesDigest)
-            select ((ListedService?)version, it.Problem);
-        var (service, problem) = matches.FirstOrDefault((null, offered.Find(it => it.List.Name == assignment.List).Problem));
+            select (Service: (ListedService?)version, Problem: signatures.CheckList(list));
+        var (service, problem) = matches.OrderBy(it => it.Problem is not null).FirstOrDefault();
+        if (service is null && offered.Find(list => list.Name == assignment.List) is { } named)
+            problem = signatures.CheckList(named);
         if (problem is not null)
             return (null, $"The list '{assignment.List}' is refused: {problem}. An operator must apply it again.");
         if (service is not null && signatures.CheckService(service) is { } unsigned)

@@ -56,7 +56,7 @@ internal sealed class HoldBoard
     {
         var haveAllReported = book.Nodes.Count >= members;
         Expected.Update(intent, book, now);
-        _startEnds = Instant.Min(Instant.Max(EndOfStart(haveAllReported), EndOfPowerUp()), _began + LongestStart);
+        _startEnds = Instant.Min(Instant.Max(EndOfStart(haveAllReported), EndOfPowerUp(haveAllReported)), _began + LongestStart);
         _isStarting &= now < _startEnds;
         if (!_isStarting)
         {
@@ -102,7 +102,8 @@ internal sealed class HoldBoard
         && intent.Drains.Keys.All(node => book.Nodes.ContainsKey(node) || intent.Nodes.ContainsKey(node));
 
     // After a power cut the nodes come with their instances. While they keep coming, a stand-in would only be started to be stopped.
-    private Instant EndOfPowerUp() => Expected.Awaited.Count > 0 && 2 * _restarted > _met ? _lastArrival + Graces.Lost : _began;
+    private Instant EndOfPowerUp(bool haveAllReported) =>
+        Expected.Awaited.Count > 0 && 2 * _restarted > _met ? _lastArrival + (haveAllReported ? Graces.Lost : Graces.Member) : _began;
 
     // A later proctor always waits the grace: the last leader may only be restarting its daemon, and is in no view meanwhile.
     // In a large flock it also waits for as long as deans keep arriving.

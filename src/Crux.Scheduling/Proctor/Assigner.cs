@@ -28,7 +28,8 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
             Stop(instance.Node, instance.Assignment.Id);
         foreach (var (instance, stage) in onlyAdds ? [] : step.Stages)
         {
-            if (book.SetTraffic(instance.Node, instance.Assignment.Id, TrafficOf(stage, step.Plan)))
+            var isActiveAlready = stage == TrafficStage.Active && instance.Stage == TrafficStage.Active;
+            if (!isActiveAlready && book.SetTraffic(instance.Node, instance.Assignment.Id, TrafficOf(stage, step.Plan)))
                 shares.MarkChanged(instance.Node);
         }
         foreach (var (slot, version, stage) in step.Starts.Where(start => !onlyAdds || !facts.At(start.Slot.Index).Any()))

@@ -6,19 +6,25 @@ namespace Crux.Scheduling.Proctor;
 /// </summary>
 internal static class Pace
 {
+    private const int MinNodesToSkipPlans = 100;
+
     /// <summary>A shorter wait would batch nothing, because the driver waits as long between two steps.</summary>
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Well below the time after the last node's arrival at which a new proctor begins to act.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
 
-    /// <summary>When reports may have a service planned again.</summary>
-    public static Instant AfterPlan(Instant now, int instances) => After(now, TimeSpan.FromMicroseconds(300) * instances);
+    /// <summary>When reports may have a service planned again. Each of its nodes reports, and each plan reads all of its instances.</summary>
+    public static Instant AfterPlan(Instant now, int instances, int nodes) =>
+        After(now, TimeSpan.FromMicroseconds(200) * instances * Math.Min(instances, nodes));
+
+    /// <summary>The same during a rollout, where every wave waits for several plans in turn.</summary>
+    public static Instant AfterPlanInRollout(Instant now, int instances) => After(now, TimeSpan.FromMicroseconds(300) * instances);
 
     /// <summary>The same while proctor only waits for the nodes, and its plans are merely shown.</summary>
-    /// <param name="nodes">All that it knows.</param>
+    /// <param name="nodes">All that it knows or expects. A plan for the few that have come would place the instances of all the others.</param>
     public static Instant AfterPlanAtStart(Instant now, int nodes) =>
-        now + (TimeSpan.FromMilliseconds(4) * nodes) is var until && until - now > Longest ? until : Instant.Zero;
+        nodes < MinNodesToSkipPlans ? Instant.Zero : now + (TimeSpan.FromMilliseconds(40) * nodes);
 
     /// <summary>When further nodes may be added or removed. That makes a new table of all reservations.</summary>
     public static Instant AfterNodeChange(Instant now, int nodes) => After(now, TimeSpan.FromMicroseconds(400) * nodes);

@@ -14,6 +14,9 @@ internal sealed record ProctorSnapshot(Situation Situation, ImmutableSortedDicti
     /// <summary>The revision up to which every request has also been taken into its rollout.</summary>
     public long TakenRevision { get; init; }
 
+    /// <summary>Whether a change of the intent is still being planned.</summary>
+    public bool HasUnplanned => PlannedRevision < Situation.Intent.Revision;
+
     /// <summary>Null if there is none. Nobody changes it.</summary>
     public HoldState? Hold { get; init; }
 

@@ -23,6 +23,7 @@ internal sealed class ServiceBoard
     private readonly SortedSet<string> _lackingRoom = new(StringComparer.Ordinal), _unstored = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _withRecords = new(StringComparer.Ordinal), _countingNodes = new(StringComparer.Ordinal);
     private PlanningTable? _table;
+    private Instant _nextTable = Instant.Zero;
     private int _instancesInStep;
     private bool _hasFreedRoom;
 
@@ -57,7 +58,9 @@ internal sealed class ServiceBoard
     /// <summary>Those of them that have <see cref="ServiceOutcome.Writes"/>.</summary>
     public IEnumerable<ServiceOutcome> WithRecords => Fresh(_withRecords);
 
-    public Instant Due => _table is not null ? Instant.Min(Queue.NextDue, Rebalancer.Due) : Instant.Zero;
+    public Instant Due => _table is not null ? Instant.Min(Queue.NextDue, Rebalancer.Due)
+        : Queue.Requested.Count > 0 ? Instant.Zero
+        : _nextTable;
 
     /// <summary>Call it when a node has come, gone or changed. Any service may be concerned by that.</summary>
     public void ReplanAll() => _table = null;
@@ -74,8 +77,11 @@ internal sealed class ServiceBoard
     {
         var stepsBefore = Steps;
         var isNew = _table is null;
+        if (isNew && situation.Now < Due && situation.Restraint == Restraint.Starting)
+            return;
         if (isNew)
         {
+            _nextTable = PauseAtStart(situation);
             // Those that have an instance on such a node are touched already. For most others only the counts of 'crux why' change.
             Queue.Touch(_lackingRoom.Concat(_countingNodes).Concat(_unstored));
             Queue.Suspect(situation.Names.Union(Outcomes.Keys));
@@ -104,6 +110,10 @@ internal sealed class ServiceBoard
         static (NodeId, int, long, string) Key(Reservation it) =>
             (it.Node, it.Program.CpuMillis, it.Program.MemoryBytes, string.Join(' ', it.Program.FixedPorts));
     }
+
+    private static Instant PauseAtStart(Situation situation) => situation.Restraint == Restraint.Starting
+        ? Pace.AfterPlanAtStart(situation.Now, Math.Max(situation.Book.Nodes.Count, situation.Intent.Nodes.Count))
+        : Instant.Zero;
 
     // What 'after' reads of a service.
     private static (int, int?, bool?) ReadinessOf(ServiceOutcome? outcome) =>
@@ -153,9 +163,9 @@ internal sealed class ServiceBoard
         Queue.WakeAt(name, outcome.Due);
 
         _instancesInStep += instances;
-        var pause = Pace.AfterPlan(situation.Now, instances);
-        if (exists && situation.Restraint == Restraint.Starting)
-            pause = Instant.Max(pause, Pace.AfterPlanAtStart(situation.Now, situation.Book.Nodes.Count));
-        Queue.Pause(name, pause);
+        var pause = outcome.Versions?.Record?.MovesCallers == true
+            ? Pace.AfterPlanInRollout(situation.Now, instances)
+            : Pace.AfterPlan(situation.Now, instances, situation.Book.Nodes.Count);
+        Queue.Pause(name, exists ? Instant.Max(pause, PauseAtStart(situation)) : pause);
     }
 }

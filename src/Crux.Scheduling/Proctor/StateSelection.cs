@@ -1,4 +1,5 @@
 using Crux.Intent;
+using Crux.Intent.Snapshots;
 using Crux.Scheduling.Nodes;
 
 namespace Crux.Scheduling.Proctor;
@@ -31,7 +32,17 @@ internal sealed class StateSelection
         var candidates = isWide
             ? _snapshot.Outcomes.Values
             : Names().Order(StringComparer.Ordinal).Select(_snapshot.Outcomes.GetValueOrDefault).OfType<ServiceOutcome>();
-        return candidates.Where(Matches);
+        return candidates.Where(outcome => Matches(outcome.Versions));
+    }
+
+    /// <summary>How many listed services match the request and have no outcome yet.</summary>
+    public int CountUnplanned()
+    {
+        var services = _snapshot.Situation.Catalog.Services;
+        if (_request.OnlySummary || !_snapshot.HasUnplanned)
+            return 0;
+        var candidates = _request.Service.Length == 0 ? services.Values : Names().Select(services.GetValueOrDefault).OfType<ServiceVersions>();
+        return candidates.Count(it => Matches(it) && _snapshot.Outcomes.GetValueOrDefault(it.Listed.Name)?.Versions is null);
     }
 
     /// <summary>In the order of <c>crux ps</c>. Only the rows of one service are in memory at a time.</summary>
@@ -77,9 +88,9 @@ internal sealed class StateSelection
             .Where(Matches);
     }
 
-    private bool Matches(ServiceOutcome outcome) =>
-        (outcome.Versions?.Effective ?? outcome.Versions?.Requested) is { } service
-        && (_request.List.Length == 0 || _request.List == service.List || _request.List == outcome.Versions!.Listed.List)
+    private bool Matches(ServiceVersions? versions) =>
+        (versions?.Effective ?? versions?.Requested) is { } service
+        && (_request.List.Length == 0 || _request.List == service.List || _request.List == versions!.Listed.List)
         && (_request.Service.Length == 0 || _request.Service == service.Name || _request.Service == service.Instance)
         && ServiceNames.IsIn(_request.Horde, service.Name);
 

@@ -29,6 +29,7 @@ internal static class StateView
             Absent = { request.IncludeAbsent ? DescribeAbsent(snapshot, request.List) : [] },
             Rebalancing = situation.Intent.Rebalance != 0,
             Drains = { request.OnlyRefusal ? [] : situation.Intent.Drains.Select(it => DescribeDrain(it.Key, it.Value, situation.Book)) },
+            Unplanned = selection.CountUnplanned(),
             IsOrdered = request.SummarizeAbove <= 0,
         };
         var planned = outcomes.Where(outcome => outcome.Plan is not null);
@@ -47,7 +48,7 @@ internal static class StateView
     private static string HoldingOf(Situation situation, string horde)
     {
         if (situation.Restraint == Restraint.Starting)
-            return "Proctor has just started on a new leader, and waits a few seconds for the nodes to report what they run.";
+            return "Proctor has just started on a new leader, and waits for the nodes to report what they run.";
         return situation.Catalog.Signatures.Hordes.FindProblem(horde) is { } problem
             ? $"Nothing is started or moved, because {problem}."
             : "";

@@ -28,7 +28,8 @@ internal sealed class Ladder
     {
         if (_facts.Newcomer(slot) is not { Report.Started: true } newcomer)
             return _facts.Holds(slot.Node) ? 1 : 0;
-        var old = _facts.At(slot.Index).Where(instance => !_facts.IsNew(instance)).ToList();
+        var present = _facts.At(slot.Index);
+        var old = present.Count == 1 ? [] : present.Where(instance => !_facts.IsNew(instance)).ToList();
         return !newcomer.IsReady ? 2
             : !_reeves.Confirm(newcomer, TrafficStage.Active) ? 3
             : !old.TrueForAll(instance => _reeves.Confirm(instance, TrafficStage.Retiring)) ? 4

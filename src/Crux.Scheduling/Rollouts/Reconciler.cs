@@ -76,6 +76,12 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
             _unavailable++;
         var stage = wave?.OnTrial.Contains(slot.Index) == true ? TrafficStage.Trial : TrafficStage.Active;
         Stages.Add((current, current.IsReady || wave is null ? stage : stage == TrafficStage.Trial && current.Report is not null ? TrafficStage.Staged : current.Stage));
+        if (facts.At(slot.Index).Count > 1)
+            RetireOthers(slot, current);
+    }
+
+    private void RetireOthers(Slot slot, PlacedInstance current)
+    {
         var hasTakenOver = current.IsReady && (wave is null || wave.Reeves.Allow(current, TrafficStage.Active));
         Retire(facts.At(slot.Index).Where(instance => instance != current), instance => !hasTakenOver && CanOverlap(instance, slot));
     }

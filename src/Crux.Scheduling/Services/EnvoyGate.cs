@@ -36,14 +36,14 @@ internal sealed class EnvoyGate(ServiceFacts facts, IReadOnlyList<EnvoyChange> a
 
     public bool PermitsStop(int index)
     {
-        Changes[index] = Describe(facts, ChangeKind.Stop, facts.At(index).First().Slot);
+        Changes[index] = Describe(facts, ChangeKind.Stop, facts.At(index)[0].Slot);
         return Permits(index);
     }
 
     public bool IsForced(EnvoyChange change) => facts.Intent.Forced.TryGetValue(facts.Service.Name, out var onlyMoves)
         && (!onlyMoves || change.Kind == ChangeKind.Move || facts.At(change.Index).Any(instance => facts.IsDraining(instance.Node)));
 
-    private static ChangeKind KindOf(ServiceFacts facts, Slot slot, IReadOnlySet<int> served) => facts.At(slot.Index).FirstOrDefault() switch
+    private static ChangeKind KindOf(ServiceFacts facts, Slot slot, IReadOnlySet<int> served) => facts.At(slot.Index).ElementAtOrDefault(0) switch
     {
         null => served.Contains(slot.Index) ? ChangeKind.Replace : ChangeKind.Start,
         var old when old.Node != slot.Node => ChangeKind.Move,

@@ -15,7 +15,7 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
     /// <summary>What a change waits for during a hold.</summary>
     public const string Held = "the hold to end (see 'crux hold')";
 
-    private readonly ILookup<int, PlacedInstance> _byIndex = Instances.ToLookup(instance => instance.Assignment.Index);
+    private readonly Dictionary<int, PlacedInstance[]> _byIndex = GroupByIndex(Instances);
     private readonly bool _isUp = Instances.Any(instance => instance.IsUp);
 
     /// <summary>Its assignments that may have a process, those that are being stopped included.</summary>
@@ -56,7 +56,7 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
 
     public UpdatePolicy Policy => Plan.Service.Program.Update;
 
-    public IEnumerable<PlacedInstance> At(int index) => _byIndex[index];
+    public IReadOnlyList<PlacedInstance> At(int index) => _byIndex.GetValueOrDefault(index, []);
 
     public bool IsNew(PlacedInstance instance) => instance.Assignment.Digest == Service.Digest;
 
@@ -102,4 +102,12 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
 
     public RolloutFailure Blame(PlacedInstance instance, string problem) =>
         new($"{Service.Name}.{instance.Assignment.Index} on {Nodes[instance.Node].Inventory.Name} {problem.TrimEnd('.')}", instance.Assignment.Id, Nodes[instance.Node].Inventory.Name);
+
+    private static Dictionary<int, PlacedInstance[]> GroupByIndex(IReadOnlyList<PlacedInstance> instances)
+    {
+        var byIndex = new Dictionary<int, PlacedInstance[]>(instances.Count);
+        foreach (var instance in instances)
+            byIndex[instance.Assignment.Index] = [.. byIndex.GetValueOrDefault(instance.Assignment.Index, []), instance];
+        return byIndex;
+    }
 }

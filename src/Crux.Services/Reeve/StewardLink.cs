@@ -30,6 +30,7 @@ internal sealed class StewardLink(
     private readonly Lock _gate = new();
     // One for each time during which one node leads.
     private CancellationTokenSource _ended = new();
+    private volatile GroupSnapshot? _view;
     private Member? _leader;
     private ulong _lineage;
     private TimeSpan _wait;
@@ -39,6 +40,7 @@ internal sealed class StewardLink(
     /// <summary>Leaves the stream that is open where <paramref name="view"/> shows another leader.</summary>
     public void Follow(GroupSnapshot view)
     {
+        _view = view;
         // A provisional leader has no steward; until voters have elected one, this node answers from what it knows.
         var leader = view is { Leader: { } id, Grade: LeaderGrade.Fenced } ? view.Find(id) : null;
         CancellationTokenSource former;
@@ -101,7 +103,7 @@ internal sealed class StewardLink(
             if (isRefused)
                 backoff = Longer(backoff, options.ReconnectBackoff * PausesAfterRefusal);
             // All of it by chance: those that failed together must not come back together.
-            var pause = backoff * Random.Shared.NextDouble();
+            var pause = (backoff * Random.Shared.NextDouble()) + (_view is { } view ? Stagger.RetryDelayOf(view) : TimeSpan.Zero);
             reporter.AttachFailed(leader, why, ++failures, pause);
             await PauseAsync(pause, ended);
             backoff = TimeSpan.FromTicks(Math.Min(backoff.Ticks * 2, options.MaxReconnectBackoff.Ticks));

@@ -5,8 +5,8 @@ using Grpc.Core.Interceptors;
 
 namespace Crux.Hollow.Nodes;
 
-/// <summary>Counts the bytes of the messages that a node receives on its streams from proctor and the steward.</summary>
-internal sealed class CountedPeers(IPeers peers) : Interceptor, IPeers
+/// <summary>Counts the bytes of the messages that a node receives from proctor and the steward, and hands each over in its turn.</summary>
+internal sealed class CountedPeers(IPeers peers, WorkLimit work) : Interceptor, IPeers
 {
     private long _bytes;
 
@@ -18,21 +18,27 @@ internal sealed class CountedPeers(IPeers peers) : Interceptor, IPeers
         ClientInterceptorContext<TRequest, TResponse> context, AsyncDuplexStreamingCallContinuation<TRequest, TResponse> continuation)
     {
         var call = continuation(context);
-        var messages = new Reader<TResponse>(call.ResponseStream, this);
+        var messages = new Reader<TResponse>(call.ResponseStream, this, work);
         return new(call.RequestStream, messages, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
     }
 
-    private sealed class Reader<T>(IAsyncStreamReader<T> messages, CountedPeers owner) : IAsyncStreamReader<T>
+    private sealed class Reader<T>(IAsyncStreamReader<T> messages, CountedPeers owner, WorkLimit work) : IAsyncStreamReader<T>
     {
         public T Current => messages.Current;
 
         public async Task<bool> MoveNext(CancellationToken cancellationToken)
         {
-            if (!await messages.MoveNext(cancellationToken))
+            var next = messages.MoveNext(cancellationToken);
+            // One turn is for all the messages that have arrived meanwhile.
+            var needsTurn = !next.IsCompleted;
+            if (!await next)
                 return false;
             // Leases are renewed all the time, whatever changes.
-            if (Current is IMessage message and not Scheduling.ProctorMessage { Lease: not null })
-                Interlocked.Add(ref owner._bytes, message.CalculateSize());
+            if (Current is not IMessage message || message is Scheduling.ProctorMessage { Lease: not null })
+                return true;
+            Interlocked.Add(ref owner._bytes, message.CalculateSize());
+            if (needsTurn)
+                await work.WaitForTurnAsync(cancellationToken);
             return true;
         }
     }

@@ -44,7 +44,7 @@ internal sealed class HollowNode : IDisposable
         Address = self.Address.ToIPAddress();
         _view = new HollowView(options.Flock, self, process.Keys.Layout.Nodes);
         _channels = new PeerChannels(new PeerTls(identity, _view, operators), self.Address, (_, _) => { }, process.Network);
-        _peers = new CountedPeers(_channels);
+        _peers = new CountedPeers(_channels, process.Work);
         _server = new(() => PinnedCertificate.ServerOptions(identity.Certificate, _ => true));
         var heartbeater = new HeartbeaterDriver(_view, options.FlockId, new HealthOptions(), clock, process.Loggers);
         Context = new NodeContext
@@ -75,7 +75,7 @@ internal sealed class HollowNode : IDisposable
             Loggers = process.Loggers,
         };
         _picket = new HollowPicket(Context);
-        Completion = RunAsync(_off.Token);
+        Completion = RunAsync(process.Work, _off.Token);
     }
 
     public IPAddress Address { get; }
@@ -108,9 +108,10 @@ internal sealed class HollowNode : IDisposable
         _off.Dispose();
     }
 
-    private async Task RunAsync(CancellationToken off)
+    private async Task RunAsync(WorkLimit work, CancellationToken off)
     {
         await Task.Delay(JoinTime, off);
+        await work.WaitForTurnAsync(off);
         await using var heartbeater = Context.Heartbeater;
         await using var reeve = Context.Reeve;
         Context.Systems.Add(new GroupInfoSystem(Context));

@@ -8,7 +8,7 @@ namespace Crux.Hollow.Nodes;
 /// <summary>Switches one process's hollow nodes on and off as the site's files say, and publishes their tally.</summary>
 internal sealed class HollowProcess
 {
-    private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(400);
 
     private readonly SiteFiles _files;
     private readonly int _process;
@@ -34,6 +34,8 @@ internal sealed class HollowProcess
     public ReadOnlyMemory<byte> OperatorKey { get; }
 
     public HandshakeLimit Network { get; } = new();
+
+    public WorkLimit Work { get; } = new();
 
     public string States => _files.States;
 

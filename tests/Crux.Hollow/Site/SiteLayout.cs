@@ -6,9 +6,14 @@ namespace Crux.Hollow.Site;
 internal sealed record SiteLayout(int Nodes)
 {
     /// <summary>Each runs a range of numbers, on a host of its own.</summary>
-    public const int Processes = 2;
+    public const int Processes = 3;
 
-    private const int NodesPerRack = 40, MinRacks = 10, NodesPerSubnet = 250;
+    /// <summary>
+    /// The nodes of process 0. They have the exclusive service, whose lease must not wait behind the work of thousands of other nodes.
+    /// </summary>
+    public const string QuietNodes = "h000?";
+
+    private const int NodesPerRack = 40, MinRacks = 10, NodesPerSubnet = 250, QuietCount = 10;
 
     public int Racks => Math.Max(MinRacks, Nodes / NodesPerRack);
 
@@ -19,7 +24,7 @@ internal sealed record SiteLayout(int Nodes)
 
     public static string NameOf(int node) => $"h{node:0000}";
 
-    public int ProcessOf(int node) => node * Processes / Nodes;
+    public int ProcessOf(int node) => node < QuietCount ? 0 : 1 + (node * (Processes - 1) / Nodes);
 
     public int RackOf(int node) => node % Racks;
 

@@ -8,11 +8,11 @@ internal sealed class HollowSite : IAsyncDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5), LookPeriod = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>They stand for thousands of machines, so they yield to the real nodes, and are not held to fulcrum's small heap.</summary>
     private static readonly Dictionary<string, string> HollowRuntime = new()
     {
-        ["DOTNET_GCgen0MaxBudget"] = "10000000",
-        ["DOTNET_GCgen0size"] = "10000000",
+        // 400 MB between collections, each of which stops thousands of nodes.
+        ["DOTNET_GCgen0size"] = "18000000",
+        // .NET would read every authority that the machine trusts, and no node needs one.
         ["SSL_CERT_FILE"] = "/dev/null",
         ["SSL_CERT_DIR"] = "/dev/null",
     };
@@ -142,11 +142,14 @@ internal sealed class HollowSite : IAsyncDisposable
     private void StartHollow()
     {
         string[] flags = ["--site", Files.Folder, "--flock", "lab", "--bloc", "tests", "--flock-file", Real.All[0].FlockFile, .. _etcd?.Flags ?? []];
-        _hollow =
-        [
-            .. HollowHosts.Select((host, process) =>
-                host.Start($"hollow{process}", "nice", ["-n", "5", Programs.Hollow, "nodes", "--process", $"{process}", .. flags], HollowRuntime)),
-        ];
+        _hollow = [.. HollowHosts.Select(Start)];
+
+        // The large ones stand for other machines, so they get only the CPU that the real nodes leave.
+        LabProcess Start(LabHost host, int process) => host.Start(
+            $"hollow{process}",
+            "nice",
+            ["-n", process == 0 ? "0" : "19", Programs.Hollow, "nodes", "--process", $"{process}", .. flags],
+            HollowRuntime);
     }
 
     private Task<Tally> WhenHollowReadyAsync() => WhenAsync("the hollow nodes have their keys", _ => _tallies.TrueForAll(file => file.Read() is not null));

@@ -8,13 +8,14 @@ namespace Crux.System.Tests.Datacenter;
 
 /// <summary>An operator who keeps asking <c>ps</c>, <c>why</c>, <c>status</c>, <c>top</c> and the dashboard, one question at a time.</summary>
 /// <param name="timeout">The value of <c>--timeout</c>.</param>
-internal sealed partial class OperatorWatch(RealNodes nodes, string timeout, CancellationToken cancellationToken)
+/// <param name="pause">Between two questions.</param>
+internal sealed partial class OperatorWatch(RealNodes nodes, string timeout, TimeSpan pause, CancellationToken cancellationToken)
 {
     public const string PsOfOne = $"ps {SiteLists.Exclusive}";
 
     private const string Dashboard = "dashboard";
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(700), Limit = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
     /// <summary>The dashboard's first page needs these.</summary>
     private static readonly string[] Routes = ["status", "members", "overview"];
@@ -24,7 +25,7 @@ internal sealed partial class OperatorWatch(RealNodes nodes, string timeout, Can
     public ConcurrentQueue<Answer> Answers { get; } = [];
 
     /// <summary>A sentence with which a command says that its answer is incomplete.</summary>
-    [GeneratedRegex(@"Proctor (did not answer|is not running)|leader did not answer|\d+ nodes? did not answer|No applied list")]
+    [GeneratedRegex(@"Proctor (did not answer|is not running)|leader did not answer|\d+ nodes? did not answer|has yet to plan|No applied list")]
     private static partial Regex Lack { get; }
 
     /// <summary>Asks while <paramref name="work"/> runs, and every question at least once.</summary>
@@ -34,7 +35,7 @@ internal sealed partial class OperatorWatch(RealNodes nodes, string timeout, Can
         for (var asked = 0; asked < Commands.Length || !working.IsCompleted; asked++)
         {
             await AskAsync(part, Commands[asked % Commands.Length]);
-            await Task.WhenAny(working, Task.Delay(Pause, cancellationToken));
+            await Task.WhenAny(working, Task.Delay(pause, cancellationToken));
             if (working.IsFaulted)
                 break;
         }

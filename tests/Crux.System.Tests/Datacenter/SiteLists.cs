@@ -1,4 +1,5 @@
 using System.Text;
+using Crux.Hollow.Site;
 
 namespace Crux.System.Tests.Datacenter;
 
@@ -42,7 +43,8 @@ internal sealed class SiteLists(string folder, int nodesPerTeam)
         [
             Line("logs1", "on all"),
             Line("metrics1", "on all"),
-            $"run {Exclusive} where rack != \"rack{SpareRack}\" {{\n  exec \"/bin/sleep\" \"infinity\"\n  exclusive\n}}",
+            $"run {Exclusive} where name ~ \"{SiteLayout.QuietNodes}\" and rack != \"rack{SpareRack}\" {{",
+            "  exec \"/bin/sleep\" \"infinity\"\n  exclusive\n}",
         ]);
 
     private string Line(string service, string rules) =>
