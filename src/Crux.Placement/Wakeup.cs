@@ -7,11 +7,15 @@ internal sealed class Wakeup(TimeProvider time)
 
     public void Set() => Volatile.Read(ref _signal).TrySetResult();
 
-    /// <summary>Returns when woken, or after <paramref name="limit"/>. The caller must read its state after this, not before.</summary>
-    public async Task WaitAsync(TimeSpan limit, CancellationToken cancellationToken)
+    /// <summary>Returns true when woken, or false after <paramref name="limit"/>. The caller must read its state after this, not before.</summary>
+    public async Task<bool> WaitAsync(TimeSpan limit, CancellationToken cancellationToken)
     {
         await _signal.Task.WaitAsync(limit, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
+        // A signal that is not set stays, or a call of Set that has already read it would be lost.
+        if (!_signal.Task.IsCompleted)
+            return false;
         Interlocked.Exchange(ref _signal, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        return true;
     }
 }

@@ -25,7 +25,7 @@ internal sealed class DayRun : IAsyncDisposable
     {
         _site = site;
         _day = new DatacenterDay(site, new SiteLists(site.Files.Folder, NodesPerTeam), cancellationToken);
-        Watch = new OperatorWatch(site.Real, "5s", pause: TimeSpan.FromSeconds(3), cancellationToken);
+        Watch = new OperatorWatch(site.Real, "5s", pause: TimeSpan.FromSeconds(5), cancellationToken);
     }
 
     public int Nodes => _site.Layout.Nodes;

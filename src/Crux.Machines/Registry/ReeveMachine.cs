@@ -84,7 +84,8 @@ public sealed class ReeveMachine
         }
         if (moved.Contains(view.Self))
             _allTouched = true;
-        foreach (var api in _cache.Apis)
+        // A voter knows every api, and has answers for few.
+        foreach (var api in _standby.IsOn ? _cache.Apis.Where(api => _interests.Of(api).Any()) : _cache.Apis)
         {
             if (!_allTouched && !_touched.Contains(api) && _cache.Of(api).Any(entry => moved.Contains(entry.Node) || left.Contains(entry.Node)))
                 _touched.Add(api);

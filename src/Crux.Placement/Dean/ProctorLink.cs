@@ -12,6 +12,8 @@ namespace Crux.Placement.Dean;
 /// <summary>A dean's stream to proctor: reports go out, shares and leases come in. It follows the leader, and reconnects with back-off.</summary>
 internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<NodeInventory>> readInventory, NodeContext node, PlacementReporter reporter)
 {
+    private const int MaxQuietPeriods = 5;
+
     /// <summary>How often leases are renewed and the node's attributes are read.</summary>
     private static readonly TimeSpan ReportPeriod = TimeSpan.FromSeconds(2);
 
@@ -118,7 +120,19 @@ internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<
                 await reports.WriteAsync(codec.Encode(report, mayShorten: _notice is not null), cancellationToken);
             }
             await Task.Delay(ReportGap, node.Clock.Time, cancellationToken);
-            await dean.Changed.WaitAsync(ReportPeriod, cancellationToken);
+            await WhenDueAsync(report, needsLease, cancellationToken);
+        }
+    }
+
+    // To make a report goes through all instances, so a node at rest mostly looks only at what changes without a signal.
+    private async Task WhenDueAsync(DeanReport last, bool needsLease, CancellationToken cancellationToken)
+    {
+        for (var period = 0; period < MaxQuietPeriods; period++)
+        {
+            if (await dean.Changed.WaitAsync(ReportPeriod, cancellationToken) || needsLease)
+                return;
+            if (!last.Inventory.Equals(await readInventory(cancellationToken)) || !last.Volumes.SequenceEqual(node.Get<IPicket>().Volumes))
+                return;
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime;
 using Crux.Node.Systems;
 using Crux.Scheduling.Nodes;
 
@@ -7,6 +8,8 @@ namespace Crux.Placement.Proctor;
 /// <summary>What proctor's steps need of the flock's view. It goes through all members only when the view has changed.</summary>
 internal sealed class MemberWatch(NodeContext node)
 {
+    private const int LargeFlock = 1_000;
+
     /// <summary>A large view shows new names no more often.</summary>
     private static readonly TimeSpan SeekPeriod = TimeSpan.FromSeconds(1);
 
@@ -27,6 +30,9 @@ internal sealed class MemberWatch(NodeContext node)
             _view = view;
             Alive = view.Size - view.UnnamedUnreachable - view.Members.Count(member => member.Status != MemberStatus.Alive);
             deans.DropUnless(IsAlive);
+            // A full collection that stops the process can take as long as the leader's lease, once the heap has a gigabyte.
+            if (view.Size >= LargeFlock)
+                GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
         }
         if (view.IsPartial && node.Clock.Now() >= _seekAt)
             SeekAway(view, deans.Snapshot.Situation.Book);

@@ -20,6 +20,9 @@ internal sealed class NodeSearch(IPeers peers)
     /// <summary>After so many looks a service's address is taken not to be its node's, and everybody's key is fetched.</summary>
     public const int LooksBeforeAll = 5;
 
+    /// <summary>A voter of a large flock knows 100,000 entries, and would spend much of a core on looking twice a second.</summary>
+    private static readonly TimeSpan PausePerEntry = TimeSpan.FromMicroseconds(50);
+
     // Those that were asked for, and were still missing at the last look.
     private readonly HashSet<NetAddress> _sought = [];
     private TimeSpan _pause = FirstPause;
@@ -38,12 +41,13 @@ internal sealed class NodeSearch(IPeers peers)
     }
 
     /// <summary>Looks whose nodes are missing, and has them fetched. Who was not sought yet does not wait for those that were, in vain.</summary>
-    public void Look(Instant now, GroupSnapshot view, IEnumerable<ServiceEntry> entries)
+    /// <param name="count">Of the entries.</param>
+    public void Look(Instant now, GroupSnapshot view, IEnumerable<ServiceEntry> entries, int count = 0)
     {
         if (now < Due)
             return;
         // Each look goes through all entries, and each change of any of them is a reason for another one.
-        _restsUntil = now + FirstPause;
+        _restsUntil = now + (PausePerEntry * count > FirstPause ? PausePerEntry * count : FirstPause);
         var missing = entries.Where(entry => view.Find(entry.Node) is null).Select(entry => entry.Address.WithPort(0)).ToHashSet();
         _sought.IntersectWith(missing);
         if (_sought.Count == 0)
@@ -55,6 +59,6 @@ internal sealed class NodeSearch(IPeers peers)
             peers.Seek(hosts, everybody: isAgain && ++_looks > LooksBeforeAll);
         if (isAgain)
             (_againAt, _pause) = (now + _pause, TimeSpan.FromTicks(Math.Min(2 * _pause.Ticks, MaxPause.Ticks)));
-        Due = missing.Count == 0 ? Instant.Never : missing.Count > _sought.Count ? _restsUntil : _againAt;
+        Due = missing.Count == 0 ? Instant.Never : missing.Count > _sought.Count ? _restsUntil : Instant.Max(_restsUntil, _againAt);
     }
 }

@@ -276,7 +276,7 @@ public sealed class ReeveDriver : IAsyncDisposable
                 Step(now, () => _machine.Ask(now, selector, _outbox));
         }
         Step(now, () => _machine.Tick(now, _outbox));
-        _search.Look(now, _view.Current, _machine.Known);
+        _search.Look(now, _view.Current, _machine.Known, _machine.KnownCount);
     }
 
     private void StepAndSearch(Instant now, Action step)

@@ -12,6 +12,8 @@ internal sealed class HealthminderFeed(HealthminderDriver? healthminder)
     /// <summary>Time between two comparisons: each costs as much as the registry is large.</summary>
     public static readonly TimeSpan ComparePause = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan PausePerMember = TimeSpan.FromMilliseconds(6);
+
     private bool _isBegun, _isMissed;
     // The most members whom the steward had not heard at once since it was compared last: of them nothing was taken back then.
     private int _unheard;
@@ -38,6 +40,8 @@ internal sealed class HealthminderFeed(HealthminderDriver? healthminder)
         if (!isTaken)
             _isMissed = true;
         else if (compares)
-            (_isMissed, _unheard, _compareFrom) = (false, steward.IsRebuilding ? _unheard : unheard, now + ComparePause);
+            (_isMissed, _unheard, _compareFrom) = (false, steward.IsRebuilding ? _unheard : unheard, now + PauseFor(steward.Standing.Expected));
     }
+
+    private static TimeSpan PauseFor(int members) => PausePerMember * members > ComparePause ? PausePerMember * members : ComparePause;
 }

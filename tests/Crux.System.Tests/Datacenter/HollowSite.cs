@@ -94,6 +94,7 @@ internal sealed class HollowSite : IAsyncDisposable
         Switch(Layout.All, isOn: false);
         _tallies.ForEach(file => file.Delete());
         Files.Flock.Delete();
+        Files.Plans.Delete();
     }
 
     /// <summary>Starts the real nodes again. The hollow ones are ready afterwards, and switched off.</summary>
