@@ -48,7 +48,8 @@ internal sealed class MonitorClient(CommandRun run, NodeConnection node)
         if (reply.Missing > 0)
         {
             var names = string.Join(", ", reply.MissingNodes.Concat(reply.Missing > reply.MissingNodes.Count ? ["…"] : []));
-            reply.Warnings.Add($"{PlacementText.Count(reply.Missing, "node")} did not answer ({names}). See 'crux doctor NODE', or allow more time with --timeout.");
+            var missing = $"{PlacementText.Count(reply.Missing, "node")} did not answer{(reply.MissingNodes.Count > 0 ? $" ({names})" : "")}";
+            reply.Warnings.Add($"{missing}. See 'crux doctor NODE', or allow more time with --timeout.");
         }
         return reply;
     }
