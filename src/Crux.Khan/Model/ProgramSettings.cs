@@ -24,8 +24,14 @@ public sealed record ProgramSettings
     /// <summary>The memory limit.</summary>
     public long MemoryBytes { get; init; }
 
+    /// <summary>The disk space that the planner reserves. Nothing limits the program to it.</summary>
+    public long DiskBytes { get; init; }
+
     /// <summary>When a process that exits is started again.</summary>
     public RestartRule Restart { get; init; }
+
+    /// <summary>An instance that is unhealthy for this long is replaced.</summary>
+    public TimeSpan RestartUnhealthyAfter { get; init; }
 
     /// <summary>The time from SIGTERM to SIGKILL.</summary>
     public TimeSpan StopWithin { get; init; }

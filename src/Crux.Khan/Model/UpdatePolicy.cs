@@ -1,6 +1,6 @@
 namespace Crux.Khan.Model;
 
-/// <summary>A block's <c>update</c>, <c>deadline</c> and <c>follow</c>. Waves count from 0.</summary>
+/// <summary>A block's <c>update</c>, <c>deadline</c>, <c>watch</c> and <c>follow</c>. Waves count from 0.</summary>
 public sealed record UpdatePolicy
 {
     /// <summary>The step of a service that names none, or only a canary.</summary>
@@ -11,6 +11,9 @@ public sealed record UpdatePolicy
 
     /// <summary>A rollout that makes no progress for this long is reverted.</summary>
     public TimeSpan Deadline { get; init; } = TimeSpan.FromMinutes(3);
+
+    /// <summary>How long all new instances must serve without a crash before an update is done.</summary>
+    public TimeSpan Watch { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Whether a newer published instance rolls out by itself.</summary>
     public bool Follows { get; init; }

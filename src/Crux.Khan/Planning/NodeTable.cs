@@ -14,6 +14,7 @@ internal sealed class NodeTable
     private readonly Dictionary<string, BitArray> _knownSets = [];
     private readonly long[] _cpuMillis;
     private readonly long[] _memoryBytes;
+    private readonly long[] _diskBytes;
     private readonly Dictionary<(int Node, int Port), int> _ports = [];
 
     public NodeTable(IReadOnlyList<PlanNode> nodes)
@@ -21,6 +22,7 @@ internal sealed class NodeTable
         _nodes = [.. nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ThenBy(node => node.Id)];
         _indexes = _nodes.Index().ToDictionary(it => it.Item.Id, it => it.Index);
         (_cpuMillis, _memoryBytes, Load) = (new long[Count], new long[Count], new int[Count]);
+        _diskBytes = new long[Count];
         var racks = _nodes.Select(node => node.Rack).Distinct().Index().ToDictionary(it => it.Item, it => it.Index);
         (RackOf, RackCount) = ([.. _nodes.Select(node => racks[node.Rack])], racks.Count);
         Active = new([.. _nodes.Select(node => !node.IsDraining)]);
@@ -32,6 +34,7 @@ internal sealed class NodeTable
         _indexes = other._indexes;
         _cpuMillis = [.. other._cpuMillis];
         _memoryBytes = [.. other._memoryBytes];
+        _diskBytes = [.. other._diskBytes];
         _ports = new(other._ports);
         Load = [.. other.Load];
         RackOf = other.RackOf;
@@ -80,6 +83,7 @@ internal sealed class NodeTable
         Load[node] += sign;
         _cpuMillis[node] += (long)sign * program.CpuMillis;
         _memoryBytes[node] += sign * program.MemoryBytes;
+        _diskBytes[node] += sign * program.DiskBytes;
         foreach (var port in program.FixedPorts)
             _ports[(node, port)] = _ports.GetValueOrDefault((node, port)) + sign;
     }
@@ -93,6 +97,8 @@ internal sealed class NodeTable
             return "not enough free cpu";
         if (program.MemoryBytes > 0 && _memoryBytes[node] + program.MemoryBytes > _nodes[node].MemoryBytes)
             return "not enough free memory";
+        if (program.DiskBytes > 0 && _diskBytes[node] + program.DiskBytes > _nodes[node].Disk.ReservableBytes)
+            return "not enough unreserved disk";
         foreach (var port in program.FixedPorts)
         {
             if (_ports.GetValueOrDefault((node, port)) > 0)

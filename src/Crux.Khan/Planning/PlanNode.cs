@@ -10,6 +10,9 @@ public sealed record PlanNode(NodeId Id, string Name, string Rack, int CpuMillis
     /// <summary>A draining node is in no set, so nothing is planned on it.</summary>
     public bool IsDraining { get; init; }
 
+    /// <summary>Its size and free space.</summary>
+    public DiskSpace Disk { get; init; }
+
     /// <summary>The most instances that it takes.</summary>
     public int MaxInstances { get; init; } = int.MaxValue;
 

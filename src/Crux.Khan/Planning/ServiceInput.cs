@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Crux.Khan.Model;
 
 namespace Crux.Khan.Planning;
@@ -20,6 +21,15 @@ public sealed record ServiceInput(Service Service, IReadOnlyList<Slot> Present)
 
     /// <summary>Where there are more instances than a count of nodes asks for, those on these nodes are the surplus.</summary>
     public IReadOnlySet<NodeId> Expendable { get; init; } = new HashSet<NodeId>();
+
+    /// <summary>Nodes on which the service has kept crashing. They get a new instance only if no other node can.</summary>
+    public IReadOnlySet<NodeId> Avoided { get; init; } = ImmutableHashSet<NodeId>.Empty;
+
+    /// <summary>Present instances that go to another node, if one can take them and is not avoided.</summary>
+    public IReadOnlySet<Slot> Moving { get; init; } = ImmutableHashSet<Slot>.Empty;
+
+    /// <summary>Indexes that have no working instance. Where a count is lowered, they go first.</summary>
+    public IReadOnlySet<int> Broken { get; init; } = ImmutableHashSet<int>.Empty;
 
     /// <summary>How many instances may be moved only because another node is better.</summary>
     public int MaxRebalanceMoves { get; init; }

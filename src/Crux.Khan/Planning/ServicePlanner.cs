@@ -7,16 +7,14 @@ internal sealed class ServicePlanner
 {
     private const int MaxVolumesNamed = 10;
 
-    /// <summary>For so few new instances, looking at every node for each of them costs less than building heaps.</summary>
-    private const int MaxScans = 8;
-
     private readonly ServiceInput _input;
     private readonly Service _service;
     private readonly NodeTable _nodes;
     private readonly SetEvaluator _sets;
     private readonly AllowedNodes _allowed;
     private readonly Occupancy _occupancy;
-    private readonly Dictionary<int, string> _refusals;
+    private readonly NodeChoice _choice;
+    private readonly IndexChoice _indexes;
     private readonly Dictionary<int, (Slot Slot, string Rule)> _bound;
     private readonly int _wanted;
 
@@ -32,20 +30,17 @@ internal sealed class ServicePlanner
         _nodes = nodes;
         _allowed = new AllowedNodes(_service, nodes.Count, _sets);
         _occupancy = new Occupancy(_service, nodes, _sets);
-        _refusals = input.Refusals.Where(it => nodes.Has(it.Node)).ToDictionary(it => nodes.IndexOf(it.Node), it => it.Reason);
+        _choice = new NodeChoice(input, nodes, _allowed, _occupancy);
         _bound = (_service.Program.Volumes.Count > 0 ? input.Bound : [])
             .DistinctBy(it => it.Slot.Index).OrderBy(it => it.Slot.Index).ToDictionary(it => it.Slot.Index);
         _wanted = _service.On is not null
             ? _allowed.Counted
             : (int)Math.Clamp(_sets.Evaluate(_service.Count, _allowed.Counted, _service.Within), _service.Min, _service.Max);
+        _indexes = new IndexChoice(input, _wanted);
     }
 
     /// <summary>With this many instances, its horde's quota allows no further one.</summary>
     public int Room { get; init; } = int.MaxValue;
-
-    /// <summary>The nodes that may get a new instance.</summary>
-    private IEnumerable<int> Candidates =>
-        Enumerable.Range(0, _nodes.Count).Where(IsCandidate);
 
     /// <summary>
     /// Whether any indexes will do. When a lost node shrinks a percentage, the instances that are left then simply stay.
@@ -63,8 +58,9 @@ internal sealed class ServicePlanner
         var moves = 0;
         if (_service.On is null)
         {
-            Keep(AllowsGaps ? ByNeed(present) : present.Where(slot => slot.Index < _wanted));
+            Keep(AllowsGaps ? ByNeed(present) : present.Where(slot => _indexes.Contains(slot.Index)));
             PlaceMissing();
+            MoveCrashing();
             // To move an exclusive instance interrupts its service.
             if (_input.MaxRebalanceMoves > 0 && _service.Program is { IsExclusive: false, IsJob: false, Volumes.Count: 0 })
                 moves = Rebalance(_input.MaxRebalanceMoves);
@@ -90,7 +86,7 @@ internal sealed class ServicePlanner
 
     // It keeps the order among the slots of one index.
     private IEnumerable<Slot> ByNeed(IEnumerable<Slot> present) => present.GroupBy(slot => slot.Index)
-        .OrderBy(slots => (slots.All(slot => _input.Expendable.Contains(slot.Node)), slots.Key))
+        .OrderBy(slots => (slots.All(slot => _input.Expendable.Contains(slot.Node)), _input.Broken.Contains(slots.Key), slots.Key))
         .SelectMany(slots => slots);
 
     private void Keep(IEnumerable<Slot> present)
@@ -113,40 +109,33 @@ internal sealed class ServicePlanner
             foreach (var slot in _input.Present.Where(slot => slot.Index >= _wanted).DistinctBy(slot => slot.Index))
                 _occupancy.Add(_nodes.IndexOf(slot.Node));
         }
-        Func<int?> place = _wanted - _placed.Count <= MaxScans ? PlaceByScan : new NodePicker(Candidates, _nodes, _occupancy).Place;
+        using var nodes = _choice.Place(_wanted - _placed.Count).GetEnumerator();
         foreach (var index in FreeIndexes().TakeWhile(_ => _placed.Count < _wanted))
         {
-            if (_placed.Count >= Room || place() is not { } node)
+            if (_placed.Count >= Room || !nodes.MoveNext())
                 return;
-            _placed[index] = node;
+            _placed[index] = nodes.Current;
         }
     }
 
-    // It chooses the same node as NodePicker.
-    private int? PlaceByScan()
+    private void MoveCrashing()
     {
-        var best = default(int?);
-        var bestRank = default((int, int, int, int));
-        for (var node = 0; node < _nodes.Count; node++)
+        foreach (var slot in _input.Moving.OrderBy(slot => slot.Index))
         {
-            var rank = _occupancy.RankOf(node);
-            if ((best is null || rank.CompareTo(bestRank) < 0) && IsCandidate(node) && _occupancy.FindObstacle(node) is null)
-            {
-                best = node;
-                bestRank = rank;
-            }
+            if (!_placed.TryGetValue(slot.Index, out var node) || _nodes[node].Id != slot.Node)
+                continue;
+            _occupancy.Remove(node);
+            if (_choice.PlaceOnPreferred() is { } other)
+                _placed[slot.Index] = other;
+            else
+                _occupancy.Add(node);
         }
-        if (best is not null)
-            _occupancy.Add(best.Value);
-        return best;
     }
-
-    private bool IsCandidate(int node) => _allowed.Contains(node) && !_refusals.ContainsKey(node);
 
     private void FillEveryNode()
     {
         using var indexes = FreeIndexes().GetEnumerator();
-        foreach (var node in Candidates.Except([.. _placed.Values]))
+        foreach (var node in _choice.Candidates.Except([.. _placed.Values]))
         {
             if (_placed.Count >= Room || _occupancy.FindObstacle(node) is not null || !indexes.MoveNext())
                 continue;
@@ -157,7 +146,7 @@ internal sealed class ServicePlanner
 
     private IEnumerable<int> FreeIndexes()
     {
-        var indexes = AllowsGaps ? Displaced.ToList().Concat(Enumerable.Range(0, int.MaxValue)) : Enumerable.Range(0, _wanted);
+        var indexes = AllowsGaps ? Displaced.ToList().Concat(Enumerable.Range(0, int.MaxValue)) : _indexes.All;
         return indexes.Where(index => !_placed.ContainsKey(index) && !_bound.ContainsKey(index) && !_input.Pinned.Contains(index));
     }
 
@@ -166,7 +155,7 @@ internal sealed class ServicePlanner
         var served = _service.On is null ? [] : _placed.Values.ToHashSet();
         var misplaced = _input.Present.DistinctBy(slot => slot.Index)
             .Where(slot => !_placed.ContainsKey(slot.Index) && !served.Contains(_nodes.IndexOf(slot.Node)))
-            .Where(slot => _service.CountsNodes || slot.Index < _wanted)
+            .Where(slot => _service.CountsNodes || _indexes.Contains(slot.Index))
             .OrderBy(slot => slot.Index)
             .ToList();
         if (misplaced.Count == 0)
@@ -183,7 +172,7 @@ internal sealed class ServicePlanner
         var rule = _allowed.FindRule(node);
         if (withOthers is not null && rule is not null)
             return new(slot, withOthers.Contains(node) ? MisplacementKind.LeftBehind : MisplacementKind.NodeRemoved, rule);
-        var isSurplus = _service.On is null && (AllowsGaps ? _placed.Count == _wanted : slot.Index >= _wanted);
+        var isSurplus = _service.On is null && (AllowsGaps ? _placed.Count == _wanted : !_indexes.Contains(slot.Index));
         if (!isSurplus)
             return new(slot, MisplacementKind.NoOtherNode, rule ?? _occupancy.FindObstacle(node) ?? "no node can take it");
         return rule is null
@@ -194,7 +183,7 @@ internal sealed class ServicePlanner
     // An instance moves only to a strictly better node, so repeated plans come to rest.
     private int Rebalance(int maxMoves)
     {
-        var candidates = Candidates.ToList();
+        var candidates = _choice.Preferred.ToList();
         var settled = new HashSet<int>();
         var moves = 0;
         foreach (var (index, node) in _placed.Reverse().ToList())
@@ -218,7 +207,7 @@ internal sealed class ServicePlanner
         var obstacles = Enumerable.Range(0, _nodes.Count).Where(node => _allowed.Contains(node) && !served.Contains(node))
             .Select(node => _placed.Count >= Room ? "the horde's quota is used up"
                 : _input.Pinned.Count > 0 ? "moving an exclusive instance interrupts it, and nobody has asked for that"
-                : _refusals.TryGetValue(node, out var reason) ? $"refused by the node: {reason}" : _occupancy.FindObstacle(node));
+                : _choice.FindBar(node) ?? _occupancy.FindObstacle(node));
         _allowed.Rules.AddRange(obstacles.OfType<string>().CountBy(rule => rule).Select(it => (it.Key, it.Value)));
         var held = _bound.Where(it => _service.On is null && it.Key < _wanted && !_placed.ContainsKey(it.Key))
             .Select(it => it.Value.Rule + (_nodes.Has(it.Value.Slot.Node) ? "" : ", which is away")).Take(MaxVolumesNamed).ToList();

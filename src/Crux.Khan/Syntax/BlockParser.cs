@@ -8,11 +8,16 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
 {
     private const int MaxPorts = 16, MaxVariables = 256, MaxCores = 1_024, MaxRetries = 1_000;
     private const long MinMemoryBytes = 4 << 20;
+    private const long MinDiskBytes = 1 << 20;
+    private const string RestartUnhealthy = "restart unhealthy";
     private const string EnvoyExample = "envoy dbenvoy1 sets primary, peers";
     private const string ExecExample = "exec \"/usr/bin/python3\" \"-m\" \"http.server\" \"${port.http}\"";
 
     public static readonly string[] Settings =
-        ["exec", "args", "image", "port", "check", "env", "volume", "file", "on", "uses", "cpu", "memory", "restart", "retry", "stop", "exclusive", "update", "deadline", "follow", "envoy"];
+    [
+        "exec", "args", "image", "port", "check", "env", "volume", "file", "on", "uses", "cpu", "memory", "disk", "restart", "retry", "stop",
+        "exclusive", "update", "deadline", "watch", "follow", "envoy",
+    ];
 
     private static readonly string[] CheckKinds = ["http", "tcp", "grpc", "exec"];
 
@@ -51,14 +56,16 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
     private void Setting()
     {
         var word = tokens.Next;
-        if (isJob && (word.Is("restart") || word.Is("update") || word.Is("envoy")))
+        if (isJob && (word.Is("restart") || word.Is("update") || word.Is("watch") || word.Is("envoy")))
             throw new SyntaxException(word, $"A job has no {word.Quoted} setting.", "Remove it. 'retry 3' starts a failed job again, and each run uses the newest statement.");
         if (!isJob && word.Is("retry"))
             throw new SyntaxException(word, "Only a job has 'retry'.", "Use 'restart on-failure', or start the statement with 'once'.");
         var setting = Array.Find(Settings, word.Is) ?? throw tokens.Unexpected($"a setting ({string.Join(", ", Settings)}) or '}}'", "memory 128MiB", Settings);
-        if (!_seen.Add(setting) && setting is not ("port" or "env" or "volume" or "file" or "uses"))
-            throw new SyntaxException(word, $"The block already has {word.Quoted}.", "Remove one of the two lines.");
         tokens.Take();
+        if (setting == "restart" && tokens.TryTake("unhealthy"))
+            setting = RestartUnhealthy;
+        if (!_seen.Add(setting) && setting is not ("port" or "env" or "volume" or "file" or "uses"))
+            throw new SyntaxException(word, $"The block already has '{setting}'.", "Remove one of the two lines.");
         _program = setting switch
         {
             "exec" => WithArguments(word, _program with { Executable = Executable() }),
@@ -68,6 +75,9 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
             "env" => _program with { Environment = [.. _program.Environment, Variable()] },
             "cpu" => _program with { CpuMillis = Cpu() },
             "memory" => _program with { MemoryBytes = Memory() },
+            "disk" => _program with { DiskBytes = Disk() },
+            RestartUnhealthy => _program with { RestartUnhealthyAfter = UnhealthyTime() },
+            "watch" => _program with { Update = _program.Update with { Watch = WatchTime() } },
             "restart" => _program with { Restart = Restart() },
             "stop" when tokens.TryTake("signal") => _program with { StopSignal = _resources.Signal("stop signal INT within 30s"), StopWithin = tokens.Next.Is("within") ? StopWithin() : default },
             "stop" => _program with { StopWithin = StopWithin() },
@@ -184,11 +194,27 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
         return bytes >= MinMemoryBytes ? bytes : throw new SyntaxException(number, "No program starts in so little memory.", "Give it at least 4MiB.");
     }
 
+    private long Disk()
+    {
+        var number = tokens.Next;
+        var bytes = _values.Size();
+        return bytes >= MinDiskBytes ? bytes : throw new SyntaxException(number, "That reserves next to nothing.", "Write at least 1MiB.");
+    }
+
+    private TimeSpan UnhealthyTime()
+    {
+        tokens.Expect("for", "restart unhealthy for 30s");
+        return _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(1), "from 1s to 1d");
+    }
+
+    private TimeSpan WatchTime() => _values.Duration(TimeSpan.Zero, TimeSpan.FromDays(1), "from 0s to 1d");
+
     private RestartRule Restart() =>
         tokens.TryTake("always") ? RestartRule.Always
         : tokens.TryTake("on-failure") ? RestartRule.OnFailure
         : tokens.TryTake("never") ? RestartRule.Never
-        : throw tokens.Unexpected("'always', 'on-failure' or 'never'", "restart on-failure", "always", "on-failure", "never");
+        : throw tokens.Unexpected(
+            "'always', 'on-failure', 'never' or 'unhealthy'", "restart on-failure", "always", "on-failure", "never", "unhealthy");
 
     private TimeSpan StopWithin()
     {

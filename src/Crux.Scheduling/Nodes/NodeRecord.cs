@@ -9,6 +9,8 @@ internal sealed record NodeRecord(NodeId Id, DeanReport Report)
 {
     public NodeInventory Inventory => Report.Inventory;
 
+    public DiskSpace Disk => new(Inventory.DiskBytes, Inventory.DiskFreeBytes);
+
     /// <summary>By id.</summary>
     public ImmutableSortedDictionary<string, InstanceRecord> Instances { get; init; } = Maps.ByName<InstanceRecord>();
 
@@ -29,6 +31,7 @@ internal sealed record NodeRecord(NodeId Id, DeanReport Report)
         return new(Id, Inventory.Name, Inventory.Rack, Inventory.CpuMillis, Inventory.MemoryBytes, attributes)
         {
             IsDraining = isDraining,
+            Disk = Disk,
             MaxInstances = Assignments.MaxPerNode,
         };
     }

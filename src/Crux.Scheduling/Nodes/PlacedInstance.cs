@@ -12,7 +12,13 @@ internal sealed record PlacedInstance(NodeId Node, Assignment Assignment, string
     public Slot Slot => new(Assignment.Service, Assignment.Index, Node);
 
     /// <summary>The resources that it holds.</summary>
-    public ProgramSettings Reserved => new() { CpuMillis = Assignment.CpuMillis, MemoryBytes = Assignment.MemoryBytes, Ports = [.. Assignment.FixedPorts.Select(port => ("", port))] };
+    public ProgramSettings Reserved => new()
+    {
+        CpuMillis = Assignment.CpuMillis,
+        MemoryBytes = Assignment.MemoryBytes,
+        DiskBytes = Assignment.DiskBytes,
+        Ports = [.. Assignment.FixedPorts.Select(port => ("", port))],
+    };
 
     public bool IsServing => State == InstanceStates.Serving;
 

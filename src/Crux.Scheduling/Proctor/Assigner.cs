@@ -59,6 +59,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
             FixedPorts = { program.FixedPorts },
             CpuMillis = program.CpuMillis,
             MemoryBytes = program.MemoryBytes,
+            DiskBytes = program.DiskBytes,
             Volumes = { program.Volumes.Select(volume => volume.Name) },
             Run = service.IsJob ? facts.Intent.Jobs[service.Name].Runs[0].StartedUnixMs : 0,
             Follows = { service.Statement.On is null ? [] : service.Statement.PlacedAfter() },
