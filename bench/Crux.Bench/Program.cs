@@ -44,6 +44,7 @@ Bench[] benches =
     PlacementContest.Bench,
     ChangeCost.Bench,
     UpdateContest.Bench,
+    HealingContest.Bench,
     ProgramsContest.Bench,
     HordesBench.Bench,
     StoreContest.Bench,

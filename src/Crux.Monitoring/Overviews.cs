@@ -11,7 +11,13 @@ public static class Overviews
 
     /// <summary>What to ask proctor for the overview that <paramref name="request"/> describes.</summary>
     public static StateRequest RequestFor(StateRequest request) =>
-        new(request) { SummarizeAbove = MaxInstances, KeepUnsettled = false, TallyNodes = request.Service.Length == 0 };
+        new(request)
+        {
+            SummarizeAbove = MaxInstances,
+            KeepUnsettled = false,
+            TallyNodes = request.Service.Length == 0,
+            IncludeTroubles = request.Service.Length + request.Node.Length == 0,
+        };
 
     /// <summary>The overview takes <paramref name="state"/> over, which is a summary or has all instances.</summary>
     public static Overview Of(PlacementState state, StateRequest request)

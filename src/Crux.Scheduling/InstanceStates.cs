@@ -18,6 +18,9 @@ public static class InstanceStates
     /// <summary>It passes its check.</summary>
     public const string Serving = "serving";
 
+    /// <summary>It has served, and its check fails now.</summary>
+    public const string Unhealthy = "unhealthy";
+
     /// <summary>It exited, and will be started again.</summary>
     public const string Backoff = "backoff";
 
@@ -34,13 +37,13 @@ public static class InstanceStates
     public const string LocalList = "(node)";
 
     /// <summary>Whether an instance in this state should serve or succeed, and is not simply on its way there.</summary>
-    public static bool IsTroubled(string state) => state is Backoff or Failed or Unknown or "unhealthy" or "no-lease";
+    public static bool IsTroubled(string state) => state is Backoff or Failed or Unknown or Unhealthy or "no-lease";
 
     internal static string Of(InstanceReport? report) => report is not { Started: true } ? Pending : report.Status.Phase switch
     {
         InstancePhase.Starting => Starting,
         InstancePhase.Serving => Serving,
-        InstancePhase.Unhealthy => "unhealthy",
+        InstancePhase.Unhealthy => Unhealthy,
         InstancePhase.Backoff => Backoff,
         InstancePhase.Exited => Exited,
         InstancePhase.Failed => Failed,

@@ -97,7 +97,7 @@ internal static class PlacementContest
     }
 
     /// <summary>The processes in the hosts' network namespaces, less the shells that hold those open.</summary>
-    private static List<(int Pid, bool IsSleep)> ProcessesOn(IReadOnlyList<LabHost> hosts)
+    public static List<(int Pid, bool IsSleep)> ProcessesOn(IReadOnlyList<LabHost> hosts)
     {
         var spaces = hosts.Select(host => NetworkOf(host.SpacePid)).ToHashSet();
         var found = new List<(int, bool)>();

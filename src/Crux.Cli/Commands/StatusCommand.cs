@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Json;
+using Crux.Cli.Placement;
 using Crux.Cli.Text;
 using Crux.Protos;
 using Crux.Services.Operator;
@@ -32,6 +33,10 @@ internal static class StatusCommand
         run.Answer(() => ToJson(status), terminal => Write(status, terminal));
         foreach (var warning in status.Warnings)
             run.Warn(warning);
+        // Without a seal or a leader there is no proctor, and the lines above say so.
+        var hasProctor = status is { Booted: true, LeaderFenced: true, SealedAs.IsEmpty: false };
+        if (hasProctor)
+            (await TroubleWarnings.ListAsync(new PlacementClient(run, node), cancellationToken)).ForEach(run.Warn);
         return status.Booted && !status.LeaderId.IsEmpty && status.LeaderFenced ? ExitCode.Ok : ExitCode.No;
     }
 

@@ -57,10 +57,20 @@ internal sealed record ListFile(string Path, string Name, string Text)
         var body = new ListBody { Version = ListFormat.VersionFor(client.Node.Horde), Horde = client.Node.Horde, Name = Name, Source = Text, Templates = { Surroundings.Templates } };
         var images = new ListImages(client, this, keyPath);
         var errors = new List<KhanError>();
-        foreach (var service in List.Services.Where(service => service.Program is { IsInstalled: false, Image: null or "" }))
+        var published = List.Services.Where(service => service.Program is { IsInstalled: false, Image: null or "" }).ToList();
+        var applied = published.Exists(service => service.Instance is null)
+            ? (await client.GetListsAsync(Name, cancellationToken)).FirstOrDefault()
+            : null;
+        foreach (var service in published)
         {
             var wanted = service.Instance?.ToString() ?? service.Name;
-            if (await FindAsync(client.Node, keyPath, wanted, cancellationToken) is { } record && record.Api == service.Name)
+            var record = await FindAsync(client.Node, keyPath, wanted, cancellationToken);
+            if (service.Instance is null && record is not null && RevertedBuilds.FindSubstitute(applied, record.Instance) is { } running)
+            {
+                client.Run.Warn(RevertedBuilds.Explain(record.Instance, running));
+                record = await FindAsync(client.Node, keyPath, wanted = running, cancellationToken);
+            }
+            if (record is not null && record.Api == service.Name)
             {
                 body.Artifacts.Add(ListFormat.ArtifactOf(record));
                 continue;

@@ -61,6 +61,8 @@ internal static class UpdateCommand
         var published = (await MusterLookup.ListAsync(client.Node, new ListMusterRequest { Api = name }, cancellationToken))
             .Where(it => !MusterRules.NeedsApproval(it.Record)).Select(it => InstanceName.Parse(it.Record.Instance)).OrderDescending().ToList();
         var wanted = Choose(running, to, published);
+        if (to is null && RevertedBuilds.FindSubstitute(list, wanted.ToString()) is { } staying)
+            throw new Failure(ExitCode.No, RevertedBuilds.Explain(wanted.ToString(), staying));
         var record = await MusterLookup.FindAsync(client.Node, keyPath, wanted.ToString(), cancellationToken) ?? throw new Failure(ExitCode.No, $"{wanted} was just removed. See 'crux muster {name}'.");
         var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
         // Tied to the service's own document if it has one, so that nodes need not fetch the whole list.

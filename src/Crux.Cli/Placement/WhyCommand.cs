@@ -25,7 +25,7 @@ internal static class WhyCommand
             run.Answer(
                 () => new ExplanationJson(
                     service.Name, service.List, service.Instance, service.Statement, service.Wanted, service.Ready, service.Unplaced, state.Nodes, RuleEffectJson.Of(service.Rules),
-                    service.WaitsFor, service.Refusal, InstanceJson.Of(state.Instances), new(service.EnvoyValues)),
+                    service.WaitsFor, service.Refusal, InstanceJson.Of(state.Instances), new(service.EnvoyValues), [.. service.Healing]),
                 screen => Write(screen, state, service));
             run.Warn(state.Holding);
             PlacementText.WarnOfProctor(run, state);
@@ -73,6 +73,8 @@ internal static class WhyCommand
             terminal.Out.WriteLine("\n" + new Cell($"It waits for {service.WaitsFor.TrimEnd('.')}.").Text);
         else if (service is { Refusal.Length: > 0, Unplaced: 0 })
             terminal.Out.WriteLine("\n" + new Cell($"A node refused it: {service.Refusal}").Text);
+        if (service.Healing.Count > 0)
+            terminal.Out.WriteLine("\n" + string.Join('\n', service.Healing.Select(note => new Cell(note).Text)));
         if (state.Instances.Count == 0)
             return;
         terminal.Out.WriteLine();

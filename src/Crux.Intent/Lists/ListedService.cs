@@ -152,6 +152,8 @@ internal sealed record ListedService
     {
         var spec = _spec.Clone();
         (spec.Id, spec.Index) = (id, index);
+        spec.After.AddRange(Statement.After.Select(it => it.Service));
+        spec.PerNode = Statement.On is not null && !IsJob;
         if (spec.StopWithinMs == 0)
             spec.StopWithinMs = DefaultStopWithinMs;
         if (spec.Check is { PeriodMs: 0 })

@@ -3,6 +3,9 @@ namespace Crux.Intent.Snapshots;
 /// <summary>What follows from a <see cref="RolloutRecord"/>, and the changes that an operator can make to one.</summary>
 internal static class RolloutRecords
 {
+    /// <summary>Earlier reverts are forgotten.</summary>
+    private const int MaxReverted = 8;
+
     extension(RolloutRecord record)
     {
         public bool IsUnderWay => record.Current.Phase is RolloutPhase.Rolling or RolloutPhase.Reverting;
@@ -21,6 +24,18 @@ internal static class RolloutRecords
         /// <summary>The hashes of the documents that it needs.</summary>
         public IEnumerable<string> Documents => new[] { record.Target, record.Previous }.SelectMany(it => new[] { it, it?.Placement }).OfType<Release>()
             .SelectMany(it => new[] { it.List, it.Artifact, it.Manifest }).Where(hash => hash.Length > 0);
+
+        /// <summary>The builds that were reverted. A record of release 0.2.0 knows only of its present rollout.</summary>
+        public IEnumerable<string> RevertedBuilds =>
+            record.IsBackwards && record.Current.From != record.Current.To ? record.Reverted.Prepend(record.Current.To).Distinct() : record.Reverted;
+
+        /// <summary>Call it before <see cref="RolloutRecord.Current"/> is replaced by a rollout to <paramref name="next"/>.</summary>
+        public void CarryRevertedOver(string next)
+        {
+            var kept = record.RevertedBuilds.Where(instance => instance != next).Take(MaxReverted).ToList();
+            record.Reverted.Clear();
+            record.Reverted.AddRange(kept);
+        }
 
         public void Revert(RolloutFailure failure)
         {

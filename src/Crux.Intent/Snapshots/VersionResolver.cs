@@ -59,12 +59,15 @@ internal sealed class VersionResolver(IntentSnapshot intent, Signatures signatur
         if (!listed.Statement.Program.Update.Follows)
             return update;
         var known = InstanceName.Parse(HordeNames.LocalOf(update?.Update?.Newest ?? listed.Instance));
+        var rollout = intent.Rollouts.GetValueOrDefault(listed.Name)?.Record;
+        // Only a build that is newer than a reverted one takes its place.
+        var least = (rollout?.RevertedBuilds ?? []).Select(name => InstanceName.Parse(HordeNames.LocalOf(name))).Append(known).Max()!;
         var newer = Published[(listed.Horde, HordeNames.LocalOf(listed.Name))]
-            .Where(record => NameOf(record).CompareTo(known) > 0)
+            .Where(record => NameOf(record).CompareTo(least) > 0)
             .OrderByDescending(NameOf)
             .FirstOrDefault(record => IsAdmitted(listed, record));
         // What was followed stays, even if its publisher is no operator any more.
-        var last = intent.Rollouts.GetValueOrDefault(listed.Name)?.Record?.Requested;
+        var last = rollout?.Requested;
         var followed = last is not null && last.List == list ? intent.Documents.GetValueOrDefault(last.Artifact) : null;
         var isNewest = followed?.Published is not null && NameOf(followed).CompareTo(newer is null ? known : NameOf(newer)) > 0;
         return isNewest ? followed : newer ?? update;

@@ -35,6 +35,13 @@ public sealed class LocalList
                 errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can't have an exclusive service.", "Put it in a list for 'crux apply'."));
             else if (statement.Program is { IsJob: true } or { Volumes.Count: > 0 } or { Files.Count: > 0 })
                 errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can't have a job, a volume or a template.", "Put it in a list for 'crux apply'."));
+            else if (statement.Program.RestartUnhealthyAfter > TimeSpan.Zero || statement.Program.DiskBytes > 0)
+                errors.Add(new(
+                    statement.Line,
+                    statement.Column,
+                    statement.Name.Length,
+                    "A node's own list can't have 'restart unhealthy' or 'disk', which need proctor.",
+                    "Put it in a list for 'crux apply'."));
             else if (!ListedService.TryCreate(InstanceStates.LocalList, document: null, statement, artifact: null, new Dictionary<string, string>(), out var service, out _))
                 errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can only run installed programs.", "Give it an 'exec' with an absolute path."));
             else if (service.ReadsManifest)

@@ -1,5 +1,6 @@
 using Crux.Intent;
 using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
 using Crux.Scheduling;
 using Grpc.Core;
@@ -62,6 +63,7 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader, L
                 Revision = list.Revision,
                 Signer = list.Document?.Signed is { } document ? node.Operators.NameOf(document.Signer) : "",
                 Instances = { list.Services.Select(service => (catalog.Services[service.Name].Effective ?? service).Instance) },
+                Reverted = { list.Services.SelectMany(service => catalog.Services[service.Name].Record?.RevertedBuilds ?? []) },
                 Source = request.Name.Length > 0 ? list.Body.Source : "",
                 ServiceHashes = { list.Table is null ? [] : list.Services.Select(service => service.Sources.List!.Hash) },
                 Hash = list.Document?.Hash ?? "",

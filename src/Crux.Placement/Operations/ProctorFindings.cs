@@ -9,6 +9,9 @@ namespace Crux.Placement.Operations;
 /// <summary>What <c>crux doctor</c> says about proctor.</summary>
 internal static class ProctorFindings
 {
+    /// <summary>Further troubles of services and disks are only counted.</summary>
+    private const int MaxTroubles = 20;
+
     /// <summary>The doctor gives each system three seconds.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(2.5);
 
@@ -24,7 +27,7 @@ internal static class ProctorFindings
         if (!isCreated || ProctorLink.LeaderOf(node.View.Current) is not { } leader)
             return [];
         // A leader of release 0.2.0 knows no summary, and no service has this name.
-        var request = new StateRequest { OnlySummary = true, Service = "-" };
+        var request = new StateRequest { OnlySummary = true, Service = "-", IncludeTroubles = true };
         return [.. Of(await new ProctorQueries(node).GetStateAsync(request, cancellationToken, Limit), leader.Name)];
     }
 
@@ -42,6 +45,13 @@ internal static class ProctorFindings
         if (state.StoreProblem.Length > 0)
             troubles.Add(new("proctor-store", true, "Proctor can't store its decisions, so changes wait.", state.StoreProblem));
         var nodes = state.Nodes == 1 ? "1 node" : $"{state.Nodes} nodes";
-        return troubles.Count > 0 ? troubles : [new("proctor", false, $"Proctor runs on {leader}, and knows {nodes}.", "")];
+        if (troubles.Count == 0)
+            troubles.Add(state.Holding.Length > 0
+                ? new("proctor-starting", true, state.Holding, "Services and disks are not checked until then.")
+                : new("proctor", false, $"Proctor runs on {leader}, and knows {nodes}.", ""));
+        troubles.AddRange(state.Troubles.Take(MaxTroubles).Select(it => new Finding(it.Kind, true, it.Text, it.Advice)));
+        if (state.Troubles.Count + state.FurtherTroubles - MaxTroubles is > 0 and var more)
+            troubles.Add(new("service-short", true, $"{more} more services or nodes are in trouble.", "See 'crux ps'."));
+        return troubles;
     }
 }

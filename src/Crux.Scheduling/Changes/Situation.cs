@@ -3,6 +3,7 @@ using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
+using Crux.Scheduling.Healing;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Jobs;
 using Crux.Scheduling.Nodes;
@@ -14,6 +15,8 @@ namespace Crux.Scheduling.Changes;
 internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refusals, Instant Now, long NowUnixMs)
 {
     public IReadOnlyList<Absence> Absent { get; init; } = [];
+
+    public HealthBook Health { get; init; } = new();
 
     public Restraint Restraint { get; init; }
 
@@ -74,7 +77,8 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
             : preferred.DistinctBy(instance => instance.Slot).Where(instance => instance.Assignment.Digest != service.Digest);
         var orders = Intent.StopOrders.Values.Where(order => order.Covers(service)).ToList();
         var ordered = orders.Count == 0 ? [] : instances.Where(instance => orders.Exists(order => order.Covers(instance.Node))).ToList();
-        var pinned = preferred.Take(1).Except(ordered).Where(instance => IsPinned(instance, service)).ToList();
+        var health = Health[service.Name];
+        var pinned = preferred.Take(1).Except(ordered).Where(it => IsPinned(it, service) && !health.Moving.Contains(it.Slot)).ToList();
         var candidates = pinned.Count > 0 ? pinned : preferred;
         return new ServiceInput(Confine(StatementOf(service)), [.. candidates.Select(instance => instance.Slot)])
         {
@@ -82,6 +86,9 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
             Refusals = Refusals.Active(service.Name, Now),
             Bound = volumes.Bound,
             Pinned = pinned.Select(instance => instance.Assignment.Index).ToHashSet(),
+            Avoided = health.Avoided,
+            Moving = health.Moving,
+            Broken = ListBroken(instances, health),
             Expendable = ordered.Select(instance => instance.Node).ToHashSet(),
         };
     }
@@ -96,6 +103,19 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
             return false;
         var state = JobCalendar.Advance(service, Intent, NowUnixMs, JobCalendar.MayBegin(service, Restraint));
         return JobCalendar.CurrentOf(state.Record) is null;
+    }
+
+    // A first start is no trouble. An instance on a node that is away may be dead, so one that is known to serve stays in its place.
+    private static HashSet<int> ListBroken(IReadOnlyList<PlacedInstance> instances, ServiceHealth health)
+    {
+        var broken = instances.Where(IsBroken).Select(instance => instance.Assignment.Index).ToHashSet();
+        if (broken.Count > 0)
+            broken.ExceptWith(instances.Where(it => it.IsReady && !IsBroken(it)).Select(instance => instance.Assignment.Index));
+        return broken;
+
+        bool IsBroken(PlacedInstance instance) =>
+            health.Crashing.Contains(instance.Assignment.Id)
+            || (!instance.IsReady && (InstanceStates.IsTroubled(instance.State) || instance.Report?.Status.Restarts > 0));
     }
 
     // Of two instances of one index the newer stays, with two exceptions.

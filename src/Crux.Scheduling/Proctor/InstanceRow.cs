@@ -51,6 +51,7 @@ internal readonly record struct InstanceRow(InstanceRecord Record, NodeRecord No
         instance.List = List;
         instance.Outdated = IsOutdated;
         instance.OutOfPlace = OutOfPlace;
+        instance.Movable = Outcome?.Movable.Contains(Record.Id) == true;
         return instance;
     }
 }

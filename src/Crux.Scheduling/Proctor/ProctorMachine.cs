@@ -2,6 +2,7 @@ using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Envoys;
+using Crux.Scheduling.Healing;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Leases;
 using Crux.Scheduling.Nodes;
@@ -19,6 +20,7 @@ internal sealed class ProctorMachine
     private readonly Func<Instant, long> _unixMsOf;
     private readonly NodeBook _book = new();
     private readonly RefusalBook _refusals = new();
+    private readonly HealthBook _health = new();
     private readonly EnvoyBoard _envoys = new();
     private readonly WritePlanner _writes = new();
     private readonly NodeArrivals _arrivals = new();
@@ -99,8 +101,11 @@ internal sealed class ProctorMachine
         _book.Take(from, report, touched);
         if (before is null)
             _holds.Meet(report, Intent, now, _unixMsOf(now));
-        if (before is null || !before.Inventory.Equals(report.Inventory))
+        if (before is null || ChangesPlans(before, _book.Nodes[from]))
             _services.ReplanAll();
+        // Its agents wait for its other instances to exit.
+        if (Intent.Drains.ContainsKey(from))
+            touched.UnionWith(_book.Nodes[from].Services.Where(name => _services.Outcomes.GetValueOrDefault(name)?.StopsLast == true));
         if (before is not null && (before.Inventory.Name, before.Report.Level) != (report.Inventory.Name, report.Level))
             _holds.Expected.Review();
         if (before is not { AwaySince: null } || isFirst)
@@ -164,7 +169,14 @@ internal sealed class ProctorMachine
     }
 
     private static Situation Frozen(Situation situation) =>
-        situation with { Book = situation.Book.Copy(), Refusals = situation.Refusals.Copy() };
+        situation with { Book = situation.Book.Copy(), Refusals = situation.Refusals.Copy(), Health = situation.Health.Copy() };
+
+    // Disks fill and empty all the time, and most plans only ask whether one is low or full.
+    private bool ChangesPlans(NodeRecord before, NodeRecord after) =>
+        !before.Inventory.Equals(after.Inventory)
+        && (!after.Inventory.Equals(new NodeInventory(before.Inventory) { DiskFreeBytes = after.Inventory.DiskFreeBytes })
+            || (before.Disk.IsLow, before.Disk.IsFull) != (after.Disk.IsLow, after.Disk.IsFull)
+            || Catalog.Services.Values.Any(service => service.Requested.Statement.Program.DiskBytes > 0));
 
     private void Touch(IEnumerable<string> services)
     {
@@ -233,6 +245,7 @@ internal sealed class ProctorMachine
     private Situation SituationAt(Instant now) => new(Catalog, _book, _refusals, now, _unixMsOf(now))
     {
         Absent = _holds.Expected.Absent,
+        Health = _health,
         Restraint = _holds.Restraint,
         HeldSinceUnixMs = _holds.HeldSinceUnixMs,
     };

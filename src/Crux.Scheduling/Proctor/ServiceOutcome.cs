@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Services;
@@ -40,6 +41,12 @@ internal sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
 
     /// <summary>Whether proctor wants an instance stopped, and its dean has not taken that share yet.</summary>
     public bool IsStopping { get; init; }
+
+    /// <summary>Whether an instance on a draining node waits for the node's other instances to exit.</summary>
+    public bool StopsLast { get; init; }
+
+    /// <summary>The ids of the crashed instances that proctor may yet try on another node, or is moving.</summary>
+    public IReadOnlySet<string> Movable { get; init; } = ImmutableHashSet<string>.Empty;
 
     /// <summary>What its rollout and its replacements ask of each node.</summary>
     public IReadOnlyDictionary<NodeId, Duties> Duties { get; init; } = new Dictionary<NodeId, Duties>();

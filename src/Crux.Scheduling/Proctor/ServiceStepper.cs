@@ -5,6 +5,7 @@ using Crux.Khan.Model;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Envoys;
+using Crux.Scheduling.Healing;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Jobs;
 using Crux.Scheduling.Nodes;
@@ -19,6 +20,7 @@ namespace Crux.Scheduling.Proctor;
 internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, EnvoyBoard envoys, Func<string, ServiceOutcome?> outcomeOf)
 {
     private readonly Dictionary<string, (long Started, long Number, RolloutTracker Tracker)> _trackers = [];
+    private readonly Healer _healer = new();
 
     /// <param name="moves">How many of its instances a rebalance may move.</param>
     public ServiceOutcome Step(string name, Situation situation, PlanningTable table, int moves)
@@ -33,6 +35,7 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
         }
         var instances = situation.Book.InstancesOf(name);
         var volumes = situation.VolumesOf(name);
+        var health = situation.Health[name] = _healer.Look(name, versions, instances, situation);
         var outcome = versions?.Effective is { } service
             ? StepPlanned(FactsOf(versions, service), situation, table)
             : StepUnplanned(new ServiceOutcome(name, versions), instances, situation, table);
@@ -46,7 +49,7 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
             Replacing = assigned.Count - assigned.DistinctBy(instance => instance.Assignment.Index).Count(),
             IsStopping = isStopping || outcome.IsStopping,
             Writes = [.. outcome.Writes, .. mayBind ? volumes.Writes() : []],
-            Due = Instant.Min(outcome.Due, situation.Refusals.NextExpiry(name, situation.Now)),
+            Due = Instant.Min(Instant.Min(outcome.Due, health.Due), situation.Refusals.NextExpiry(name, situation.Now)),
         };
 
         ServiceFacts FactsOf(ServiceVersions versions, ListedService service)
@@ -58,6 +61,8 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
                 Live = [.. records.Select(record => record.Assignment ?? (record.HasExited ? null : record.Origin)).OfType<Assignment>()],
                 Leaving = records.Where(record => record.IsLeaving).ToLookup(record => record.Report!.Status.Index, record => record.Node),
                 Volumes = volumes,
+                Health = health,
+                FindUser = node => StopSequence.FindUser(service, situation.Book.Nodes[node], situation.Catalog),
                 Refusals = situation.Refusals.Active(name, situation.Now).ToDictionary(),
                 Signatures = situation.Catalog.Signatures,
                 IsListed = situation.Catalog.Services.ContainsKey,
@@ -69,6 +74,13 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
             return envoys.Gate(facts, situation.Now);
         }
     }
+
+    private static HashSet<string> ListMovable(ServiceFacts facts) => facts.Service.IsJob || Healer.FindTie(facts.Service) is not null
+        ? []
+        : [.. facts.Instances
+            .Where(it => it.State == InstanceStates.Backoff && facts.IsNew(it))
+            .Where(it => !facts.Health.Crashing.Contains(it.Assignment.Id) || !facts.Plan.Slots.Contains(it.Slot))
+            .Select(it => it.Assignment.Id)];
 
     // Returns the digests that were refused.
     private HashSet<string> NoteRefusals(string name, ListedService? effective, Situation situation)
@@ -132,6 +144,9 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
             IsStopping = facts.Instances.Any(it => !slots.Contains(it.Assignment.Index) && !step.OutOfPlace.ContainsKey(it.Assignment.Id))
                 || UnreplacedStops.Interrupted(facts.Plan, facts.Instances).Any(),
             Duties = ServiceDuties.Of(facts, step),
+            StopsLast = step.StopsLast,
+            Due = step.StopsLast ? Instant.Min(outcome.Due, situation.Now + StopSequence.LookPeriod) : outcome.Due,
+            Movable = ListMovable(facts),
         };
     }
 

@@ -32,6 +32,8 @@ internal static class StateView
             Unplanned = selection.CountUnplanned(),
             IsOrdered = request.SummarizeAbove <= 0,
         };
+        if (request.IncludeTroubles)
+            Troubles.AddTo(head, snapshot, request.Horde);
         var planned = outcomes.Where(outcome => outcome.Plan is not null);
         if (request.OnlyRefusal)
             planned = planned.Where(outcome => outcome.Versions!.Record is { Refusal.Length: > 0 }).Take(1);
@@ -40,7 +42,7 @@ internal static class StateView
             rows = InstanceSummary.Summarize(rows, row => row.Facts, request, head);
         return new StateAnswer(
             head,
-            planned.Select(outcome => Describe(outcome, situation.Intent, withHistory: request.Service.Length > 0)),
+            planned.Select(outcome => Describe(outcome, situation, withHistory: request.Service.Length > 0)),
             rows.Select(row => row.Describe()),
             request.IncludeVolumes ? DescribeVolumes(situation) : []);
     }
@@ -78,7 +80,7 @@ internal static class StateView
             MayRunList = list.Length > 0 && absence.MayRun(list),
         };
 
-    private static ServiceState Describe(ServiceOutcome outcome, IntentSnapshot intent, bool withHistory)
+    private static ServiceState Describe(ServiceOutcome outcome, Situation situation, bool withHistory)
     {
         var service = outcome.Versions!.Effective!;
         var plan = outcome.Plan!;
@@ -97,8 +99,9 @@ internal static class StateView
             Refusal = outcome.Refusal,
             NeedsSignature = outcome.NeedsSignature,
             RequestHash = outcome.Versions.Requested.RequestHash,
-            EnvoyValues = { intent.Envoys.GetValueOrDefault(service.Name)?.Values ?? [] },
+            EnvoyValues = { situation.Intent.Envoys.GetValueOrDefault(service.Name)?.Values ?? [] },
             Job = outcome.Job,
+            Healing = { withHistory ? situation.Health[service.Name].Notes : [] },
             RefusedChange = record?.Refusal ?? "",
             Rollout = outcome.Rollout is { } rollout ? new RolloutState(rollout) { History = { withHistory ? record!.History : [] } } : null,
         };

@@ -58,7 +58,13 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
             return;
         }
         var kept = misplacement is not null && best is not null && !StopRules.Permits(facts, misplacement, best) ? best : null;
-        var isHeld = kept is null && facts.Envoy?.PermitsStop(index) == false;
+        var user = kept is null && best is { IsUp: true } && facts.IsDraining(best.Node) ? facts.FindUser(best.Node) : null;
+        if (user is not null)
+        {
+            StopsLast = true;
+            WaitsFor = $"{user} to leave {facts.Nodes[best!.Node].Inventory.Name}, before it stops there";
+        }
+        var isHeld = user is not null || (kept is null && facts.Envoy?.PermitsStop(index) == false);
         Retire(facts.At(index), instance => isHeld || instance == kept);
         if (kept is null)
             return;
@@ -145,7 +151,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
     private bool IsWorthKeeping(PlacedInstance old) =>
         old.IsServing
         || old.State == InstanceStates.Unknown
-        || (old is { IsUp: true, Report: not { Status.Stale: true } } && facts.IsCurrent(old) && !facts.IsDraining(old.Node));
+        || (old.IsUp && !facts.NeedsRestart(old) && facts.IsCurrent(old) && !facts.IsDraining(old.Node));
 
     private bool Conflicts(PlacedInstance old, Slot replacement) => old.Assignment.Exclusive || Plan.Service.Program.IsExclusive || (old.Assignment.Volumes.Count > 0 && Plan.Service.Program.Volumes.Count > 0)
         || (old.Node == replacement.Node && Plan.Service.Program.FixedPorts.Any(old.Assignment.FixedPorts.Contains));

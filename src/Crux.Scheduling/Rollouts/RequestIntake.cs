@@ -57,6 +57,7 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
         // A version that was still on its way is no way back.
         var (back, stable) = !hasWorked ? (null, null) : record.IsGuarded ? (record.Previous, versions.Previous) : (record.Effective, versions.Effective);
         var isReturn = stable?.Digest == next.Digest;
+        record.CarryRevertedOver(next.Instance);
         if (!record.IsUnderWay)
             record.Hosts.Clear();
         else

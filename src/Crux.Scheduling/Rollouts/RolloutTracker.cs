@@ -23,6 +23,7 @@ internal sealed class RolloutTracker
     private RolloutFailure? _failure;
     private (int Wave, int Height) _best;
     private Instant _progressAt;
+    private (Instant Since, int Restarts)? _whole;
     private TimeSpan _longestGap;
     private bool _isFallbackRefused, _isBackwards;
 
@@ -66,7 +67,9 @@ internal sealed class RolloutTracker
         var passesAt = wave is { IsFull: true } && wave.Approved.Count < facts.Plan.Slots.Count ? PassesAt(facts, record, wave, now) : Instant.Never;
         var needsPromotion = facts.Policy.StepOf(record.Wave).NeedsPromotion && wave?.OnTrial.Count > 0;
         var fault = FindFault(facts, step);
-        var isOverdue = IsOverdue(facts, (record.Wave, ladder.Rungs.Sum()), isExcused: isHolding || record.Paused || facts.Envoy?.HasPermitted == true || passesAt != Instant.Never, now);
+        var doneAt = DoneAt(facts, record, ladder, now);
+        var isExcused = isHolding || record.Paused || facts.Envoy?.HasPermitted == true || Instant.Min(passesAt, doneAt) != Instant.Never;
+        var isOverdue = IsOverdue(facts, (record.Wave, ladder.Rungs.Sum()), isExcused, now);
         if (isOverdue && fault is not null && record.IsGuarded)
             _failure ??= fault with { Reason = $"no progress for {facts.Policy.Deadline.TotalSeconds:0} s: {fault.Reason}" };
         MeasureGaps(facts, step, now);
@@ -74,8 +77,10 @@ internal sealed class RolloutTracker
         if (_failure is not null)
             next.Revert(_failure);
         // A revert does not wait for the old version to recover from troubles of its own.
-        else if (ladder.IsComplete || (record.IsBackwards && ladder.IsClean && step.Starts.Count == 0 && !facts.Instances.Any(IsComing)))
+        else if (doneAt <= now || (record.IsBackwards && ladder.IsClean && step.Starts.Count == 0 && !facts.Instances.Any(IsComing)))
             (next.Current.Phase, next.Current.EndedUnixMs, next.Current.Instances) = (record.IsBackwards ? RolloutPhase.Reverted : RolloutPhase.Done, nowUnixMs, ladder.Rungs[^1]);
+        else if (ladder.IsComplete)
+            Due = doneAt;
         else if (!needsPromotion && passesAt <= now)
             next.Wave++;
         else if (!needsPromotion)
@@ -89,6 +94,7 @@ internal sealed class RolloutTracker
         State.Rungs.AddRange(ladder.Rungs);
         State.UnknownNodes.AddRange(RolloutHosts.Unreachable(record, facts).Select(host => host.Name));
         State.WaitsFor = record.Paused ? $"paused until 'crux update resume {facts.Service.Name}'"
+            : ladder.IsComplete && _failure is null ? $"all serve, and the new version is watched for {facts.Policy.Watch.TotalSeconds:0.#} s"
             : passesAt == Instant.Never ? (_failure ?? fault)?.Reason ?? FindDelay(facts, step)
             : needsPromotion ? $"the canary serves until 'crux update promote {facts.Service.Name}'"
             : $"wave {record.Wave + 1} is on trial for {Math.Max(1, Math.Ceiling((passesAt - now).TotalSeconds))} s more";
@@ -126,6 +132,15 @@ internal sealed class RolloutTracker
         return facts.Instances.FirstOrDefault(it => facts.IsNew(it) && it.Stage == TrafficStage.Active && !_reeves.Confirm(it, it.Stage)) is { } unseen && _reeves.FindLaggard(unseen) is { } node
             ? $"{node} does not offer a new instance to its clients yet"
             : "";
+    }
+
+    // The time counts while all instances serve, and begins again with a crash. Without a way back there is nothing to watch for.
+    private Instant DoneAt(ServiceFacts facts, RolloutRecord record, Ladder ladder, Instant now)
+    {
+        var restarts = facts.Instances.Sum(instance => instance.Report?.Status.Restarts ?? 0);
+        _whole = !ladder.IsComplete ? null : _whole?.Restarts == restarts ? _whole : (now, restarts);
+        var watch = record.IsGuarded && facts.Instances.Count > 0 ? facts.Policy.Watch : TimeSpan.Zero;
+        return _whole?.Since + watch ?? Instant.Never;
     }
 
     private Instant PassesAt(ServiceFacts facts, RolloutRecord record, Wave wave, Instant now) => facts.Plan.Slots.Where(slot => wave.OnTrial.Contains(slot.Index))

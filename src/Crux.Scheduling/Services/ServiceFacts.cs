@@ -2,6 +2,7 @@ using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
+using Crux.Scheduling.Healing;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Volumes;
@@ -28,6 +29,11 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
     public required Dictionary<NodeId, string> Refusals { get; init; }
 
     public required VolumeBook Volumes { get; init; }
+
+    public required ServiceHealth Health { get; init; }
+
+    /// <summary>See <see cref="StopSequence.FindUser"/>.</summary>
+    public required Func<NodeId, string?> FindUser { get; init; }
 
     public required Signatures Signatures { get; init; }
 
@@ -64,8 +70,11 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
 
     /// <summary>The instance that is all that a slot asks for; null if there is none.</summary>
     public PlacedInstance? Newcomer(Slot slot) =>
-        At(slot.Index)
-            .FirstOrDefault(instance => instance.Node == slot.Node && IsCurrent(instance) && instance.Report is not { Status.Stale: true });
+        At(slot.Index).FirstOrDefault(instance => instance.Node == slot.Node && IsCurrent(instance) && !NeedsRestart(instance));
+
+    /// <summary>Whether its files have changed, or it has been unhealthy for too long.</summary>
+    public bool NeedsRestart(PlacedInstance instance) =>
+        instance.Report is { Status.Stale: true } || Health.Restarting.Contains(instance.Assignment.Id);
 
     /// <summary>Whether no update and no restart has asked to replace an instance.</summary>
     public bool IsCurrent(PlacedInstance instance) =>

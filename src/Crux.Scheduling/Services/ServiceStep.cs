@@ -33,5 +33,8 @@ internal abstract class ServiceStep
     /// <summary>Why a planned instance is not started yet; empty if all are.</summary>
     public string WaitsFor { get; protected set; } = "";
 
+    /// <summary>Whether an instance on a draining node waits for the node's other instances to exit.</summary>
+    public bool StopsLast { get; protected set; }
+
     protected abstract ServiceFacts Facts { get; }
 }

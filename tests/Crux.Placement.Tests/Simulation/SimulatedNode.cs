@@ -9,11 +9,12 @@ using Crux.Scheduling.Dean;
 namespace Crux.Placement.Tests.Simulation;
 
 /// <summary>The real dean's decisions, on a model of picket in which every change takes one step.</summary>
-/// <remarks>A program's name says what it does: crash, quit, hang (never serves), sicken (fails its check once called), fail and freeze (its calls do), missing.</remarks>
+/// <remarks>A program's name says what it does: crash, late (crashes 8 s after each start), quit, hang (never serves), sicken (fails its check once called), fail and freeze (its calls do), missing.</remarks>
 internal sealed class SimulatedNode(int number)
 {
     private readonly SortedDictionary<string, (InstanceSpec Spec, InstanceStatus Status, Instant Lease)> _processes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, CallReport> _calls = [];
+    private readonly Dictionary<int, Instant> _startedAt = [];
     private int _pids;
 
     /// <summary>Raised before the dean stops or starts an instance.</summary>
@@ -63,6 +64,17 @@ internal sealed class SimulatedNode(int number)
     /// <summary>The id of an instance that fails its check.</summary>
     public string Sick { get; set; } = "";
 
+    /// <summary>The services whose processes exit at once on this node, and those whose checks fail.</summary>
+    public HashSet<string> Crashes { get; } = [];
+
+    public HashSet<string> FailsChecks { get; } = [];
+
+    /// <summary>The pids of the processes that answer nothing any more.</summary>
+    public HashSet<int> Frozen { get; } = [];
+
+    /// <summary>Of a disk of 100 GiB.</summary>
+    public double FreeDiskPercent { get; set; } = 80;
+
     public bool IsFetchStuck { get; set; }
 
     /// <summary>What its reeve offers; one step behind the other nodes.</summary>
@@ -103,6 +115,8 @@ internal sealed class SimulatedNode(int number)
     {
         var inventory = new NodeInventory { Name = Name, Rack = $"r{number % 2}", CpuMillis = 4_000, MemoryBytes = MemoryBytes };
         inventory.Attributes.Add(Attributes);
+        inventory.DiskBytes = 100L << 30;
+        inventory.DiskFreeBytes = (long)(FreeDiskPercent * (1L << 30));
         var report = Dean.Report(inventory).Clone();
         report.SentTicks = now.Ticks;
         foreach (var instance in report.Instances)
@@ -151,6 +165,10 @@ internal sealed class SimulatedNode(int number)
             status.Restarts += status.Phase == InstancePhase.Backoff ? 1 : 0;
             if (isCalled && program is "fail" or "freeze")
                 _calls[spec.Id] = program == "fail" ? new() { Finished = 30, Failed = 10 } : new() { Finished = 30, Open = 4 };
+            var service = ServiceNames.ApiOf(spec.Instance);
+            if (Crashes.Contains(service) || (program == "late" && HasRunFor(status.Pid, TimeSpan.FromSeconds(8), now)))
+                program = "crash";
+            status.LastExit = program == "crash" ? "exit code 3" : status.LastExit;
             (status.Phase, status.Pid) = status.Phase switch
             {
                 InstancePhase.Stopping when IgnoresStop && (!spec.Exclusive || lease > now) => (InstancePhase.Stopping, status.Pid),
@@ -159,7 +177,8 @@ internal sealed class SimulatedNode(int number)
                 _ when program == "quit" => (InstancePhase.Exited, 0),
                 _ when program == "crash" => (spec.Job ? InstancePhase.Failed : InstancePhase.Backoff, 0),
                 _ when status.Pid == 0 => (InstancePhase.Starting, (number * 100_000) + ++_pids),
-                _ when spec.Id == Sick => (InstancePhase.Unhealthy, status.Pid),
+                _ when FailsChecks.Contains(service) => (status.Phase == InstancePhase.Serving ? InstancePhase.Unhealthy : status.Phase, status.Pid),
+                _ when spec.Id == Sick || Frozen.Contains(status.Pid) => (InstancePhase.Unhealthy, status.Pid),
                 _ when program == "hang" => (InstancePhase.Starting, status.Pid),
                 _ when program == "sicken" && (isCalled || status.Phase == InstancePhase.Unhealthy) => (InstancePhase.Unhealthy, status.Pid),
                 _ => (InstancePhase.Serving, status.Pid),
@@ -185,6 +204,8 @@ internal sealed class SimulatedNode(int number)
         foreach (var spec in Dean.WithNewFiles)
             _processes[spec.Id].Status.FilesDigest = spec.FilesDigest;
     }
+
+    private bool HasRunFor(int pid, TimeSpan time, Instant now) => pid != 0 && !_startedAt.TryAdd(pid, now) && now - _startedAt[pid] >= time;
 
     private static string ProgramOf(InstanceSpec spec) => spec.Command[0].Parts[0].Literal.TrimStart('/');
 }

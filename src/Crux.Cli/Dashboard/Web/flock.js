@@ -4,7 +4,7 @@ import { nodeMap } from './map.js';
 import { badge, byName, card, count, duration, link, loaded, notice, number, placementNotice, prose, size, stat, table } from './parts.js';
 import { conditionOf, instanceTable, servicesOf } from './services.js';
 
-const keeperAwayMs = 3000, maxServiceWarnings = 5, maxSurveyedNodes = 500;
+const keeperAwayMs = 3000, maxServiceWarnings = 20, maxNamedTroubles = 200, maxSurveyedNodes = 500;
 
 export function flockPage(visit, { status, horde }) {
   const members = visit.watch('members', {}, 3000);
@@ -23,24 +23,34 @@ export function flockPage(visit, { status, horde }) {
       stat('Instances', services && number(overview.instances), ...failing ? [`${number(failing)} failing`, 'warn'] : [services && `${number(overview.serving)} serving`]),
       stat('Leader', status && (link('flock', status.leaderName) || 'None'),
         status?.leaderName && (status.leaderFenced ? `term ${status.token.term}, for ${duration(status.leaderFor.seconds * 1000)}` : 'provisional'))),
-    status && warnings(visit, status, troubled),
+    status && warnings(visit, status, troubled, overview?.state.troubles ?? []),
     nodeMap(visit, members, lost, overview, status?.leaderName),
     h('div.columns', members.data?.length <= maxSurveyedNodes && recentEvents(visit, { limit: 5 }), !horde && keepers(visit)),
   ];
 }
 
-function warnings(visit, status, troubled) {
+function warnings(visit, status, troubled, troubles) {
   // The doctor probes other nodes, so it is asked only while something is wrong.
   const findings = status.warnings.length ? visit.watch('doctor', {}, 30000).data?.findings.filter(it => it.trouble) ?? [] : [];
+  // A leader of release 0.2.0 gives no reasons.
+  const unexplained = troubled.filter(service => !troubles.some(it => it.subject === service.name));
+  const further = [...troubles.slice(maxServiceWarnings).map(it => it.subject), ...unexplained.slice(maxServiceWarnings).map(it => it.name)];
   const items = [
     ...status.warnings.filter(text => !findings.some(it => text.startsWith(it.what))).map(prose),
-    ...findings.map(it => prose(`${it.what} ${it.remedy}`)),
-    ...troubled.slice(0, maxServiceWarnings).map(it => [
+    ...findings.filter(it => !troubles.some(trouble => trouble.kind === it.code)).map(it => prose(`${it.what} ${it.remedy}`)),
+    ...troubles.slice(0, maxServiceWarnings).map(troubleItem),
+    ...unexplained.slice(0, maxServiceWarnings).map(it => [
       link('services', it.name), it.job ? ' has failed. ' : ` has ${it.ready} of ${count(it.wanted, 'instance')} ready. `,
       prose(it.unplaced ? `No node can take ${it.unplaced}: add nodes, or relax the rules that 'crux why ${it.name}' shows.` : `See 'crux why ${it.name}' and 'crux logs ${it.name}'.`),
     ]),
+    ...further.length ? [`Also in trouble: ${further.slice(0, maxNamedTroubles).join(', ')}${further.length > maxNamedTroubles ? ' and more' : ''}.`] : [],
   ];
   return items.length > 0 && h('ul.notice.warn', { 'aria-label': 'Warnings' }, items.map(item => h('li', item)));
+}
+
+function troubleItem({ kind, subject, text, advice }) {
+  const start = text.indexOf(subject);
+  return [text.slice(0, start), link(kind.startsWith('disk') ? 'flock' : 'services', subject), prose(`${text.slice(start + subject.length)} ${advice}`)];
 }
 
 function keepers(visit) {
