@@ -243,7 +243,7 @@ public sealed class StopGuardTests
 
         _flock.ReleaseHold();
         _flock.Run(15);
-        Assert.Equal([0, 1], _flock.Running("nap1").Select(it => it.Status.Index).Order());
+        Assert.Equal(pids, _flock.Pids("nap1"));
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using Crux.Intent.Snapshots;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
