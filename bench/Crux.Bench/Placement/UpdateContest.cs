@@ -83,7 +83,7 @@ internal sealed class UpdateContest(LabFlock flock, CruxScheduler crux, Cancella
         string[] versions = ["galumph2_1", "galumph2_2"];
         foreach (var version in versions)
             await CruxAsync("publish", Path.GetDirectoryName(Programs.Load)!, "--as", version);
-        await CruxAsync("apply", Write("shop.khan", "run galumph2 x2 {\nargs \"serve\" \"--name\" \"${node.name}\"\nupdate 1 for 100ms\n}"), "--wait");
+        await CruxAsync("apply", Write("shop.khan", "run galumph2 x2 {\nargs \"serve\" \"--name\" \"${node.name}\"\nupdate 1 for 100ms\nwatch 0s\n}"), "--wait");
         var caller = new LoadCaller(flock.Nodes[^1], "galumph2", "register", Callers, PauseMs);
         await caller.CallsAsync(CallsAtRest / 2, cancellationToken);
         var warm = Latencies();

@@ -47,8 +47,9 @@ internal sealed class SiteLists(string folder, int nodesPerTeam)
             "  exec \"/bin/sleep\" \"infinity\"\n  exclusive\n}",
         ]);
 
+    // With a watch, the end of each change would fall into a later part of the day.
     private string Line(string service, string rules) =>
-        $"run {service} {rules} {{\n  exec \"/bin/sleep\" \"{86_400 + _versions.GetValueOrDefault(service)}\"\n  port http\n}}";
+        $"run {service} {rules} {{\n  exec \"/bin/sleep\" \"{86_400 + _versions.GetValueOrDefault(service)}\"\n  port http\n  watch 0s\n}}";
 
     private string Write(string name, IEnumerable<string> lines)
     {

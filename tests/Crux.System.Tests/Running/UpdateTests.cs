@@ -19,6 +19,7 @@ public sealed class UpdateTests
           env MODE = "${manifest.mode}"
           env PASSWORD = "${secret.password}"
           follow
+          watch 1s
         }
         """;
 
