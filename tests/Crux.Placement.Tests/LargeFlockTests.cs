@@ -69,6 +69,34 @@ public sealed class LargeFlockTests
         Assert.Equal((901, 0), (flock.State.Services.Count, flock.State.Unplanned));
     }
 
+    [Fact]
+    public void A_new_proctor_calls_nothing_unplaced_until_the_nodes_have_had_time_to_report()
+    {
+        var flock = Started(nodes: 3, "run web1 x3 apart node");
+        flock.Nodes[2].IsConnected = false;
+        flock.ReplaceProctor();
+
+        flock.Run(5);
+        Assert.Equal(0, flock.State.Services[0].Unplaced);
+        flock.Run(30);
+        Assert.Equal(1, flock.State.Services[0].Unplaced);
+    }
+
+    [Fact]
+    public void A_node_that_was_lost_with_instances_is_named_for_an_hour_although_all_serve()
+    {
+        var flock = Started(nodes: 3, "run web1 x3");
+        flock.Nodes[2].IsConnected = false;
+
+        flock.Run(30);
+        Assert.Equal(3, flock.State.Services[0].Ready);
+        Assert.StartsWith("Proctor has lost n3,", flock.State.LostNodes);
+        Assert.Equal("", StateView.Of(flock.Proctor.Snapshot with { Situation = Later(flock.Proctor.Snapshot) }, new()).LostNodes);
+
+        static Scheduling.Changes.Situation Later(ProctorSnapshot snapshot) =>
+            snapshot.Situation with { Now = snapshot.Situation.Now + TimeSpan.FromHours(1) };
+    }
+
     private static SimulatedFlock Started(int nodes, string list)
     {
         var flock = new SimulatedFlock(nodes);

@@ -8,7 +8,7 @@ internal static class PsCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var service = new Argument<string?>("NAME") { Description = "Only this service", Arity = ArgumentArity.ZeroOrOne };
+        var service = new Argument<string?>("NAME") { Description = "Only this service, or one of its instances: web1, web1.0", Arity = ArgumentArity.ZeroOrOne };
         var node = new Option<string?>("--node") { Description = "Only this node", HelpName = "NAME" };
         var all = new Option<bool>("--all", "-a") { Description = "Also the instances that were stopped recently" };
         var instances = new Option<bool>("--instances", "-i")
@@ -29,7 +29,10 @@ internal static class PsCommand
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
         {
             var (run, parsed) = (client.Run, client.Run.Parsed);
-            var request = new StateRequest { Service = parsed.GetValue(service) ?? "", Node = parsed.GetValue(node) ?? "", IncludeStopped = parsed.GetValue(all) };
+            var (name, index) = LogsCommand.Split(parsed.GetValue(service) ?? "");
+            var request = new StateRequest { Service = name, Node = parsed.GetValue(node) ?? "", IncludeStopped = parsed.GetValue(all) };
+            if (index is not null)
+                request.Index = index.Value;
             if (run.IsJson)
                 await PsJsonStream.WriteAsync(run.Terminal.Out, client.ReadStateAsync(request, stop));
             else
@@ -58,6 +61,8 @@ internal static class PsCommand
         warnings.Add(state);
         foreach (var warning in warnings.List(isBounded: !showsEach))
             run.Warn(warning);
+        if (request.Service.Length > 0 && state is { Services.Count: 0, Instances.Count: 0, Unavailable: "", Unplanned: 0 })
+            run.Warn($"No applied list runs '{request.Service}'. 'crux lists' shows what they run.");
         if (isSummary)
             run.Terminal.Out.WriteLine($"'crux ps --instances' lists all {state.Total.Instances} instances.");
     }

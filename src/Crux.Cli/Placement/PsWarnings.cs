@@ -36,6 +36,7 @@ internal sealed class PsWarnings
         [
             head.Unavailable.Length > 0 ? $"Only this node's instances are shown. {head.Unavailable}" : head.Holding,
             .. PlacementText.ProctorWarnings(head),
+            head.LostNodes,
             .. ofServices.Take(shown),
         ];
         if (ofServices.Count > shown)

@@ -39,7 +39,8 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
         var finished = jobs.Count > 0 ? $", {jobs.Count - open.Count} of {PlacementText.Count(jobs.Count, "job")} finished" : "";
         var oldServing = instances.Count(instance => instance is { Outdated: true, State: InstanceStates.Serving });
         var stopping = old == 0 ? "" : oldServing == 0 ? $", {old} to stop" : $", {old} to stop ({oldServing} still serving)";
-        var progress = $"{ready} of {wanted} serving{finished}{stopping}";
+        var ended = instances.Count(instance => instance is { Outdated: false, State: InstanceStates.Exited } && names.Contains(instance.Name));
+        var progress = $"{ready - ended} of {wanted} serving{(ended > 0 ? $", {ended} exited with 0" : "")}{finished}{stopping}";
         var verdict = new WaitVerdict(ready == wanted && old + open.Count == 0, progress) { HasOwnDeadline = open.Exists(job => instances.Exists(it => it.Name == job.Name)) };
         if (open.Find(job => job.Job.Record.Runs is [{ Failure.Length: > 0 }, ..]) is { } failed)
             return verdict with { Problem = JobCommands.FailureOf(failed.Name, failed.Job.Record.Runs[0]) };

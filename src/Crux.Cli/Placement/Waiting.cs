@@ -109,6 +109,7 @@ internal sealed class Waiting(string until, bool mayForce = false)
                     terminal.Out.WriteLine($"Done: {verdict.Progress}.");
             });
             WarnOfEmptyServices(run, state);
+            run.Warn(verdict.IsDone ? state.LostNodes : "");
             return verdict.IsDone ? ExitCode.Ok : run.Fail(ExitCode.No, verdict.Problem!);
         }
         catch (Exception) when (cancellationToken.IsCancellationRequested)

@@ -81,7 +81,8 @@ internal sealed class ProctorDriver
 
     public StateAnswer GetState(StateRequest request)
     {
-        var state = StateView.Read(Deans.Snapshot, request);
+        var snapshot = Deans.Snapshot;
+        var state = StateView.Read(snapshot with { Situation = Present(snapshot) }, request);
         state.Head.SnapshotAgeMs = (long)(_node.Clock.Now() - new Instant(Volatile.Read(ref _lastLookTicks))).TotalMilliseconds;
         return state;
     }

@@ -29,6 +29,7 @@ internal static class StateView
             Rebalancing = situation.Intent.Rebalance != 0,
             Drains = { request.OnlyRefusal ? [] : situation.Intent.Drains.Select(it => DescribeDrain(it.Key, it.Value, situation.Book)) },
             Unplanned = selection.CountUnplanned(),
+            LostNodes = request is { Service: "", Node: "", Horde: "", OnlySummary: false } ? LostNodeText.Of(situation, request.List) : "",
             IsOrdered = request.SummarizeAbove <= 0,
         };
         if (request.IncludeTroubles)
@@ -91,7 +92,8 @@ internal static class StateView
             Instance = service.Instance,
             Statement = plan.Service.Lines[0].TrimEnd(' ', '{'),
             Wanted = plan.Wanted,
-            Unplaced = plan.Unplaced,
+            // The nodes that have yet to report may be running them.
+            Unplaced = situation.Restraint == Restraint.Starting ? 0 : plan.Unplaced,
             Ready = outcome.Ready,
             Rules = { plan.Rules.Select(rule => new RuleEffect { Rule = rule.Rule, Removed = rule.Removed }) },
             WaitsFor = outcome.WaitsFor,

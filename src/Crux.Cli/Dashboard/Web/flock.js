@@ -49,6 +49,7 @@ function warnings(visit, status, troubled, troubles) {
 }
 
 function troubleItem({ kind, subject, text, advice }) {
+  if (!subject) return prose(`${text} ${advice}`);
   const start = text.indexOf(subject);
   return [text.slice(0, start), link(kind.startsWith('disk') ? 'flock' : 'services', subject), prose(`${text.slice(start + subject.length)} ${advice}`)];
 }
