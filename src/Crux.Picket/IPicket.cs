@@ -1,4 +1,5 @@
 using Crux.Machines.Registry;
+using Crux.Picket.Disks;
 
 namespace Crux.Picket;
 
@@ -47,6 +48,14 @@ public interface IPicket
     /// <param name="tailLines">How many of the lines written so far to begin with.</param>
     /// <param name="follow">Whether to go on with new output, across restarts, until the instance is stopped.</param>
     IAsyncEnumerable<OutputChunk> ReadLogAsync(string id, int tailLines, bool follow, CancellationToken cancellationToken, long sinceUnixMs = 0);
+
+    /// <summary>The size of the disk that holds the instances. It costs one system call.</summary>
+    DiskRoom ReadDisk();
+
+    /// <summary>What uses that disk. Every file of the node is counted, which can take minutes.</summary>
+    /// <param name="prune">Whether to remove first all that has ended. Volumes stay.</param>
+    /// <exception cref="InstanceRefusedException">The launcher can't prune.</exception>
+    Task<DiskUse> MeasureDiskAsync(bool prune, CancellationToken cancellationToken);
 
     /// <summary>What each running instance uses now.</summary>
     IReadOnlyList<ResourceUse> ReadUsage();

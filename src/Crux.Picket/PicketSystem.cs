@@ -5,6 +5,7 @@ using Crux.Node.Bootstrap;
 using Crux.Node.Systems;
 using Crux.Picket.Checks;
 using Crux.Picket.Discovery;
+using Crux.Picket.Disks;
 using Crux.Picket.Launching;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
@@ -151,6 +152,13 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         if (_launcher.IsNeeded)
             await SendLeaseAsync(id, untilMs, cancellationToken);
     }
+
+    /// <inheritdoc/>
+    public DiskRoom ReadDisk() => DiskRoom.Of(_launcher.Folder);
+
+    /// <inheritdoc/>
+    public Task<DiskUse> MeasureDiskAsync(bool prune, CancellationToken cancellationToken) =>
+        new DiskMeter(_launcher, Path.GetFullPath(_context.FlockDirectory)).MeasureAsync(prune, cancellationToken);
 
     /// <inheritdoc/>
     public IReadOnlyList<ResourceUse> ReadUsage() => UsageReader.Read(_board.Current);

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using Crux.Picket.Tests.Lab;
 using Grpc.Health.V1;
@@ -13,7 +12,7 @@ using static Crux.Picket.Tests.Lab.Specs;
 
 namespace Crux.Picket.Tests;
 
-/// <summary>Checks. The test itself listens on the instance's port, so that it decides each answer.</summary>
+/// <summary>Checks. The instance passes its connections on to the test, which decides each answer.</summary>
 public sealed class CheckTests
 {
     [Theory]
@@ -23,11 +22,11 @@ public sealed class CheckTests
     public async Task A_tcp_check_finds_the_program_on_any_usual_address(string address)
     {
         await using var lab = await StartAsync();
-        var port = await StartCheckedAsync(lab, CheckKind.Tcp);
+        var listen = $"{(address == "node" ? "{{node.address}}" : address)}:$CRUX_PORT_HTTP";
+        var port = await StartCheckedAsync(lab, CheckKind.Tcp, $"until [ -e go ]; do sleep 0.05; done; /bin/busybox httpd -f -p {listen}");
         await lab.WhenAsync("a", status => status.Reason == $"check tcp on port {port}: connection refused");
         Assert.Empty(await lab.EntriesAsync());
-        using var listener = new TcpListener(address == "node" ? lab.Context.Facts.Address.ToIPAddress() : IPAddress.Parse(address), port);
-        listener.Start();
+        await File.WriteAllTextAsync(Path.Combine(lab.FolderOf("a"), "work", "go"), "", Cancel);
         await lab.WhenAsync("a", InstancePhase.Serving);
     }
 
@@ -35,15 +34,15 @@ public sealed class CheckTests
     public async Task An_http_check_follows_the_status_code_and_the_registry_follows_the_check()
     {
         await using var lab = await StartAsync();
-        var port = await StartCheckedAsync(lab, CheckKind.Http);
         var code = 200;
-        await using var server = Server(port, HttpProtocols.Http1).Build();
+        await using var server = Server(HttpProtocols.Http1).Build();
         server.Run(http =>
         {
             http.Response.StatusCode = http.Request.Path == "/ready" ? Volatile.Read(ref code) : 404;
             return Task.CompletedTask;
         });
         await server.StartAsync(Cancel);
+        var port = await StartCheckedAsync(lab, CheckKind.Http, RelayTo(server));
         await lab.WhenAsync("a", InstancePhase.Serving);
 
         Volatile.Write(ref code, 503);
@@ -57,14 +56,14 @@ public sealed class CheckTests
     public async Task A_grpc_check_follows_the_health_service()
     {
         await using var lab = await StartAsync();
-        var port = await StartCheckedAsync(lab, CheckKind.Grpc);
         var health = new HealthServiceImpl();
         health.SetStatus("", HealthCheckResponse.Types.ServingStatus.NotServing);
-        var builder = Server(port, HttpProtocols.Http2);
+        var builder = Server(HttpProtocols.Http2);
         builder.Services.AddSingleton(health).AddGrpc();
         await using var server = builder.Build();
         server.MapGrpcService<HealthServiceImpl>();
         await server.StartAsync(Cancel);
+        await StartCheckedAsync(lab, CheckKind.Grpc, RelayTo(server));
         await lab.WhenAsync("a", status => status.Reason.EndsWith("health status NotServing", StringComparison.Ordinal));
         health.SetStatus("", HealthCheckResponse.Types.ServingStatus.Serving);
         await lab.WhenAsync("a", InstancePhase.Serving);
@@ -92,13 +91,16 @@ public sealed class CheckTests
         await lab.WhenAsync("a", InstancePhase.Stopped);
     }
 
-    private static async Task<int> StartCheckedAsync(PicketLab lab, CheckKind kind) =>
-        (await lab.RunAsync(Sleeper("a").WithPort().With(it => it.Check = new() { Kind = kind, Port = "http", Path = "/ready", PeriodMs = 100 }), InstancePhase.Starting)).Ports["http"];
+    private static async Task<int> StartCheckedAsync(PicketLab lab, CheckKind kind, string script) =>
+        (await lab.RunAsync(Script("a", script).WithPort().With(it => it.Check = new() { Kind = kind, Port = "http", Path = "/ready", PeriodMs = 100 }), InstancePhase.Starting)).Ports["http"];
 
-    private static WebApplicationBuilder Server(int port, HttpProtocols protocols)
+    private static string RelayTo(WebApplication server) =>
+        $"exec /bin/busybox nc -ll -p $CRUX_PORT_HTTP -e /bin/busybox nc 127.0.0.1 {new Uri(server.Urls.Single()).Port}";
+
+    private static WebApplicationBuilder Server(HttpProtocols protocols)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port, listen => listen.Protocols = protocols));
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = protocols));
         builder.Services.AddRouting();
         return builder;
     }

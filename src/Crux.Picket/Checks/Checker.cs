@@ -7,21 +7,27 @@ namespace Crux.Picket.Checks;
 /// <summary>Checks running processes, each at its own period.</summary>
 internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvider time)
 {
-    /// <summary>A process with no check counts as healthy once it has run this long.</summary>
+    /// <summary>A process with no check counts as healthy once it has run this long, unless another program has one of its ports.</summary>
     public static readonly TimeSpan MinUptime = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(50), LongestRetry = TimeSpan.FromSeconds(1);
 
+    private readonly OwnPorts _ports = new(node);
+
     /// <summary>Checks one process until it is cancelled, and reports each change.</summary>
     public async Task RunAsync(InstanceView instance, Action<CheckResult> report, CancellationToken cancellationToken)
     {
-        if (instance.Spec.Check is not { Kind: not CheckKind.None } check)
+        var check = instance.Spec.Check ?? new();
+        if (check.Kind == CheckKind.None)
         {
             var left = MinUptime - TimeSpan.FromMilliseconds(Libc.BootMs - instance.State.StartedBootMs);
             if (left > TimeSpan.Zero && !instance.Spec.SelfRegistering)
                 await Task.Delay(left, time, cancellationToken);
-            report(new CheckResult(HasPassed: true));
-            return;
+            if (instance.State.Ports.Count == 0)
+            {
+                report(new CheckResult(HasPassed: true));
+                return;
+            }
         }
         var (result, retry, period) = (new CheckResult(), FirstRetry, CheckTimes.Period(check));
         while (true)
@@ -37,12 +43,22 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
 
     private async Task<CheckResult> CheckAsync(InstanceView instance, CheckResult before, CancellationToken cancellationToken)
     {
-        var check = instance.Spec.Check;
+        var result = await RunCheckAsync(instance, before, cancellationToken);
+        // Last, because a command that has passed may have been answered by the other program.
+        var taken = instance.State.Ports.Values.Order().FirstOrDefault(port => _ports.IsTaken(instance.State, port));
+        return taken == 0 ? result : before.After($"port {taken}: {OwnPorts.Taken}");
+    }
+
+    private async Task<CheckResult> RunCheckAsync(InstanceView instance, CheckResult before, CancellationToken cancellationToken)
+    {
+        if (instance.Spec.Check is not { Kind: not CheckKind.None } check)
+            return before.After(null);
         if (check.Kind != CheckKind.Exec)
         {
             var port = instance.State.Ports[check.Port];
             var name = check.Kind switch { CheckKind.Http => $"http {check.Path}", CheckKind.Tcp => "tcp", _ => "grpc" };
-            return before.After(await PortProbe.RunAsync(check, node, port, cancellationToken) is { } problem ? $"check {name} on port {port}: {problem}" : null);
+            var failure = await PortProbe.RunAsync(check, token => _ports.ConnectAsync(instance.State, port, token), cancellationToken);
+            return before.After(failure is null ? null : $"check {name} on port {port}: {failure}");
         }
         try
         {

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using Crux.Picket.Protocol;
 using Grpc.Core;
@@ -11,13 +10,13 @@ namespace Crux.Picket.Checks;
 internal static class PortProbe
 {
     /// <summary>Returns why the check failed, or null.</summary>
-    public static async Task<string?> RunAsync(CheckSpec check, IPAddress node, int port, CancellationToken cancellationToken)
+    public static async Task<string?> RunAsync(CheckSpec check, Func<CancellationToken, Task<Socket>> connect, CancellationToken cancellationToken)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(CheckTimes.Timeout(check));
         try
         {
-            using var socket = await ConnectAsync(node, port, limit.Token);
+            using var socket = await connect(limit.Token);
             return check.Kind switch
             {
                 CheckKind.Http => await GetAsync(socket, check.Path, limit.Token),
@@ -37,32 +36,6 @@ internal static class PortProbe
                 _ => problem.Message,
             };
         }
-    }
-
-    // A program may listen on all addresses, on the node's, or on loopback.
-    public static async Task<Socket> ConnectAsync(IPAddress node, int port, CancellationToken cancellationToken)
-    {
-        SocketException? first = null;
-        foreach (var address in new[] { node, IPAddress.Loopback, IPAddress.IPv6Loopback }.Distinct())
-        {
-            Socket? socket = null;
-            try
-            {
-                socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-                await socket.ConnectAsync(address, port, cancellationToken);
-                return socket;
-            }
-            catch (SocketException problem)
-            {
-                first ??= problem;
-            }
-            finally
-            {
-                if (socket is { Connected: false })
-                    socket.Dispose();
-            }
-        }
-        throw first!;
     }
 
     private static async Task<string?> GetAsync(Socket socket, string path, CancellationToken cancellationToken)

@@ -19,6 +19,9 @@ internal sealed class ArtifactStore(string root)
 
     private readonly KeyedLock _locks = new();
 
+    /// <summary>The paths of the complete ones.</summary>
+    public IEnumerable<string> All => Directory.GetDirectories(root).Where(path => !path.EndsWith(Partial, StringComparison.Ordinal));
+
     /// <summary>Where the artifact of <paramref name="spec"/> is or will be; null if it has none.</summary>
     public string? PathOf(InstanceSpec spec) => spec.Artifact.Length == 0 ? null : Path.Combine(root, (spec.Image ? "image-" : "") + Checksum.Parse(spec.Artifact).Hex);
 
@@ -34,6 +37,17 @@ internal sealed class ArtifactStore(string root)
         Directory.SetLastWriteTimeUtc(path, DateTime.UtcNow);
     }
 
+    /// <summary>Removes an artifact unless it is being unpacked or used.</summary>
+    /// <param name="isUsed">Asked under the lock that <see cref="Ensure"/> takes.</param>
+    public bool TryRemove(string path, Func<bool> isUsed)
+    {
+        using var held = _locks.TryEnter(path);
+        if (held is null || isUsed() || !Directory.Exists(path))
+            return false;
+        Remove(path);
+        return true;
+    }
+
     /// <summary>Removes what is long unused, and what an interrupted launcher left.</summary>
     public void Sweep(IReadOnlySet<string> inUse)
     {
@@ -41,6 +55,8 @@ internal sealed class ArtifactStore(string root)
         {
             var path = entry.EndsWith(Partial, StringComparison.Ordinal) ? entry[..^Partial.Length] : entry;
             using var held = _locks.Enter(path);
+            if (!Directory.Exists(entry))
+                continue;
             if (entry != path)
             {
                 Discard(entry);
@@ -51,11 +67,16 @@ internal sealed class ArtifactStore(string root)
             }
             else if (DateTime.UtcNow - Directory.GetLastWriteTimeUtc(path) > KeepUnused)
             {
-                Discard(path + Partial);
-                Directory.Move(path, path + Partial);
-                Discard(path + Partial);
+                Remove(path);
             }
         }
+    }
+
+    private static void Remove(string path)
+    {
+        Discard(path + Partial);
+        Directory.Move(path, path + Partial);
+        Discard(path + Partial);
     }
 
     private static void Unpack(InstanceSpec spec, IEnumerable<ReadOnlyMemory<byte>> archive, string path)
@@ -111,9 +132,5 @@ internal sealed class ArtifactStore(string root)
             Seal(child);
     }
 
-    private static void Discard(string directory)
-    {
-        if (Directory.Exists(directory))
-            Directory.Delete(directory, recursive: true);
-    }
+    private static void Discard(string directory) => Trash.Delete(directory);
 }

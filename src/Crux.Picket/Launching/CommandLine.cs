@@ -15,8 +15,8 @@ internal sealed class CommandLine(StoredSpec stored, InstanceFolder folder, stri
 
     private readonly InstanceSpec _spec = stored.Start.Spec;
 
-    /// <summary>The values of this instance's variables.</summary>
-    public Dictionary<string, string> Values => field ??=
+    /// <summary>The values of this instance's variables. A port may change between two runs.</summary>
+    public Dictionary<string, string> Values =>
         Variables(_spec, _spec.Image ? ContainerPaths.Work : folder.Work, stored.Start.NodeName, stored.Start.NodeAddress, stored.Ports, _spec.Image ? ContainerPaths.Of : pathOf);
 
     /// <summary>What <c>${…}</c> may stand for.</summary>

@@ -18,6 +18,7 @@ internal sealed class Instance
     private readonly Sandbox _sandbox;
     private readonly OutputLog _log;
     private readonly InstanceFiles _files;
+    private readonly InstancePorts _ports;
     private readonly Action _changed;
     private volatile ProcessTree? _tree;
     private volatile InstanceView _view = new();
@@ -33,6 +34,7 @@ internal sealed class Instance
         (_site, Stored, Folder, _state, _changed, _leaseMs) = (site, stored, folder, state, changed, state.LeaseBootMs);
         (_sandbox, _log, _summary) = (new Sandbox(site, stored, folder), new OutputLog(folder.Root), Summarize(Spec));
         _files = new InstanceFiles(stored, folder, _sandbox.Commands, site.Isolation.Users);
+        _ports = new InstancePorts(site, stored, folder, _files);
         (state.Version, state.User) = (Wire.Version, stored.User);
         state.Ports.Clear();
         state.Ports.Add(stored.Ports);
@@ -59,6 +61,7 @@ internal sealed class Instance
     {
         if (_state.BootId != ProcessStat.BootId && !Lifecycle.IsFinished(Spec, _state))
         {
+            _state.Interrupted |= _state.Phase is not (InstancePhase.Stopped or InstancePhase.Stopping);
             if (_state.Phase != InstancePhase.Stopped)
                 (_state.LastExit, _state.StoppedUnixMs) = ("the machine restarted", DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
             (_state.Phase, _state.Pid, _state.LeaseBootMs, _leaseMs) = (InstancePhase.Stopped, 0, 0, 0);
@@ -90,13 +93,14 @@ internal sealed class Instance
         Publish();
     }
 
-    public void Stop()
+    public void Stop(bool isShutdown = false)
     {
         lock (_gate)
         {
             if (_state.Phase is InstancePhase.Stopping or InstancePhase.Stopped)
                 return;
-            (_state.Phase, _state.DueBootMs) = (InstancePhase.Stopping, Libc.BootMs + (Spec.StopWithinMs > 0 ? Spec.StopWithinMs : Lifecycle.DefaultStopMs));
+            (_state.Phase, _state.DueBootMs) = (InstancePhase.Stopping, Libc.BootMs + Lifecycle.StopMsOf(Spec));
+            _state.Interrupted = isShutdown;
             Save();
             _tree?.Terminate();
         }
@@ -246,6 +250,7 @@ internal sealed class Instance
         try
         {
             _state.Restarts += _state.Phase == InstancePhase.Backoff ? 1 : 0;
+            _ports.Renew(_state);
             Spawn();
             Publish();
         }

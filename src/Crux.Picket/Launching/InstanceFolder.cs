@@ -9,6 +9,12 @@ namespace Crux.Picket.Launching;
 /// <summary>The files of one instance. The instance owns only <see cref="Work"/>, <see cref="Temp"/> and its output pipe.</summary>
 internal sealed class InstanceFolder(string root)
 {
+    /// <summary>The file "state" is filled to one block, so that it can be overwritten when the disk has no other.</summary>
+    private const int StateBytes = 4096;
+
+    // The padding's tag and length take 4 bytes if it has at least 128.
+    private const int PaddingHeadBytes = 4, MaxUnpaddedBytes = StateBytes - PaddingHeadBytes - 128;
+
     public string Root => root;
 
     public string Work => Path.Combine(root, "work");
@@ -19,6 +25,9 @@ internal sealed class InstanceFolder(string root)
 
     /// <summary>What one run of a container writes.</summary>
     public string Scratch => Path.Combine(root, "scratch");
+
+    /// <summary>The folders into which the instance writes, without its volumes.</summary>
+    public string[] Written => [Work, Temp, Scratch];
 
     private string SpecPath => Path.Combine(root, "spec");
 
@@ -43,7 +52,9 @@ internal sealed class InstanceFolder(string root)
                 Libc.Demand(Libc.ChangeOwner(fresh, spec.User, spec.User), $"change the owner of {directory}");
             Directory.Move(fresh, directory);
         }
-        WriteSpec(spec);
+        // After a reboot it is usually the same, and the disk may be full.
+        if (!spec.Equals(ReadSpec()))
+            WriteSpec(spec);
     }
 
     public void WriteSpec(StoredSpec spec) => DurableFile.Replace(SpecPath, spec.ToByteArray());
@@ -66,7 +77,17 @@ internal sealed class InstanceFolder(string root)
     }
 
     /// <summary>Replaces the state so that it survives a power loss.</summary>
-    public void WriteResult(InstanceState state) => DurableFile.Replace(StatePath, state.ToByteArray());
+    public void WriteResult(InstanceState state)
+    {
+        try
+        {
+            DurableFile.Replace(StatePath, Padded(state));
+        }
+        catch (IOException) when (File.Exists(StatePath))
+        {
+            Overwrite(state, flush: true);
+        }
+    }
 
     /// <summary>Null if the folder was never completed.</summary>
     /// <exception cref="IOException">The file is damaged or has a newer format.</exception>
@@ -83,7 +104,9 @@ internal sealed class InstanceFolder(string root)
     {
         try
         {
-            return InstanceState.Parser.ParseFrom(File.ReadAllBytes(StatePath));
+            var state = InstanceState.Parser.ParseFrom(File.ReadAllBytes(StatePath));
+            state.Padding = ByteString.Empty;
+            return state;
         }
         catch (Exception problem) when (problem is FileNotFoundException or InvalidProtocolBufferException)
         {
@@ -95,17 +118,63 @@ internal sealed class InstanceFolder(string root)
     public void WriteState(InstanceState state)
     {
         var temporary = StatePath + ".tmp";
-        using (var file = new FileStream(temporary, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = DurableFile.OwnerOnly }))
-            state.WriteTo(file);
-        File.Move(temporary, StatePath, overwrite: true);
+        try
+        {
+            File.Delete(temporary);
+            using (var file = Libc.Open(temporary, Libc.WriteOnly | Libc.Create))
+                RandomAccess.Write(file, Padded(state), 0);
+            File.Move(temporary, StatePath, overwrite: true);
+        }
+        catch (IOException) when (File.Exists(StatePath))
+        {
+            Overwrite(state, flush: false);
+        }
+    }
+
+    /// <summary>The length of the launcher's own files in the folder whose names match; 0 if it is gone.</summary>
+    public long BytesOf(string pattern)
+    {
+        try
+        {
+            return new DirectoryInfo(root).GetFiles(pattern).Sum(file => file.Length);
+        }
+        catch (IOException)
+        {
+            return 0;
+        }
     }
 
     /// <summary>Removes the folder. No process of the instance may be running.</summary>
-    public void Delete()
+    public void Delete(Trash trash)
     {
         if (!Directory.Exists(root))
             return;
         File.Delete(SpecPath);
-        Directory.Delete(root, recursive: true);
+        try
+        {
+            Directory.Delete(root, recursive: true);
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            // The instance has left names or modes that .NET can't handle.
+            trash.Add(root);
+        }
+    }
+
+    private static byte[] Padded(InstanceState state) => state.CalculateSize() is <= MaxUnpaddedBytes and var size
+        ? new InstanceState(state) { Padding = ByteString.CopyFrom(new byte[StateBytes - PaddingHeadBytes - size]) }.ToByteArray()
+        : state.ToByteArray();
+
+    // For a full disk. One write of one block needs no new space, and a launcher that is killed leaves all of it or none.
+    private void Overwrite(InstanceState state, bool flush)
+    {
+        var bytes = Padded(state.CalculateSize() <= MaxUnpaddedBytes ? state : new InstanceState(state) { LastOutput = "" });
+        if (bytes.Length != StateBytes)
+            throw new IOException($"Can't write {StatePath}. Free some space on its disk.");
+        using var file = Libc.Open(StatePath, Libc.WriteOnly);
+        RandomAccess.Write(file, bytes, 0);
+        RandomAccess.SetLength(file, StateBytes);
+        if (flush)
+            Libc.Flush(StatePath);
     }
 }

@@ -19,18 +19,39 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
 
     private const int MaxUserDraws = 10_000;
 
+    /// <summary>How long the node has to start an instance again that a shutdown or a reboot has stopped.</summary>
+    private const int ReturnMs = 15 * 60_000;
+
     private readonly ConcurrentDictionary<string, Instance> _instances = new();
     private readonly HashSet<uint> _users = [];
     private readonly KeyedLock _ids = new(), _volumeOwners = new();
-    private readonly PortPool _ports = PortPool.ForThisMachine();
+    private readonly PortPool _ports = site.Ports;
+
+    // The artifact of each start that is under way.
+    private readonly ConcurrentDictionary<string, string?> _starting = new();
+    private long _returnByMs = long.MaxValue;
 
     public IEnumerable<Instance> All => _instances.Select(pair => pair.Value);
 
+    /// <summary>The paths of the artifacts that must stay.</summary>
+    /// <remarks>The starts are read first: a start that ends meanwhile has added its instance.</remarks>
+    public HashSet<string> UsedArtifacts =>
+        [.. _starting.Values.Concat(All.Where(it => !HasEnded(it)).Select(it => site.Artifacts.PathOf(it.Spec))).OfType<string>()];
+
     public Instance? Find(string id) => _instances.GetValueOrDefault(id);
+
+    /// <summary>Whether it will not run again, so that its files may be removed.</summary>
+    public bool HasEnded(Instance instance) => instance.View.State is { Phase: InstancePhase.Stopped } state
+        ? !state.Interrupted || Libc.BootMs >= Volatile.Read(ref _returnByMs)
+        : Lifecycle.IsFinished(instance.Spec, instance.View.State);
+
+    /// <summary>Call it when a node connects. The time for starting interrupted instances again counts from the first call.</summary>
+    public void NoteNode() => Interlocked.CompareExchange(ref _returnByMs, Libc.BootMs + ReturnMs, long.MaxValue);
 
     /// <summary>Reads the instances of an earlier launcher.</summary>
     public void Load()
     {
+        _ports.Load(site.Log);
         foreach (var folder in Directory.GetDirectories(site.Instances).Select(path => new InstanceFolder(path)))
         {
             try
@@ -41,6 +62,14 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
             {
                 site.Log($"Skipped {folder.Root}: {problem.Message}");
             }
+        }
+        try
+        {
+            _ports.Save();
+        }
+        catch (IOException problem)
+        {
+            site.Log($"Can't record the ports of the adopted instances: {problem.Message}");
         }
     }
 
@@ -63,23 +92,16 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
             throw new InstanceRefusedException($"This node has {MaxInstances} instances, which is the limit. Add nodes.");
         if (spec.Image && Container.FindObstacle(spec, site.Isolation) is { } obstacle)
             throw new InstanceRefusedException(obstacle);
-        site.Artifacts.Ensure(spec, archive);
-        var owner = VolumeStore.OwnerOf(spec);
-        using var volumes = owner is null ? null : _volumeOwners.Enter(owner);
-        if (owner is not null && UsersOf(owner).FirstOrDefault() is { } other)
-            throw new InstanceRefusedException($"{other.Id} still uses the volumes of {owner}.");
-        // Its disk may not be mounted. Proctor starts a replacement as long as the volume is still listed.
-        var expected = PathsOf(spec).Intersect(site.Volumes.All.Select(volume => volume.Path)).Concat(previous is null ? [] : PathsOf(previous.Spec));
-        if (expected.FirstOrDefault(path => !Directory.Exists(path)) is { } missing)
-            throw new InstanceRefusedException($"Its volume {missing} is missing. Mount or restore it, or see 'crux volume ls'.");
-        if (previous is not null && !CanContinue(previous, spec))
+        _starting[spec.Id] = site.Artifacts.PathOf(spec);
+        try
         {
-            Forget(previous);
-            previous = null;
+            site.Artifacts.Ensure(spec, archive);
+            Replace(previous, call, address, announce);
         }
-        _ports.Release(spec.Id);
-        Create(call, address, previous, announce);
-        changed();
+        finally
+        {
+            _starting.TryRemove(spec.Id, out _);
+        }
     }
 
     /// <summary>Waits for a start of the same id that is under way.</summary>
@@ -112,18 +134,50 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     /// <summary>Removes the stopped instances beyond <see cref="MaxStopped"/>.</summary>
     public void Trim()
     {
-        var stopped = All.Where(it => it.View.State.Phase == InstancePhase.Stopped).OrderByDescending(it => it.View.State.StoppedUnixMs).ToList();
+        var stopped = All.Where(it => it.View.State.Phase == InstancePhase.Stopped && HasEnded(it))
+            .OrderByDescending(it => it.View.State.StoppedUnixMs).ToList();
         // Each service's newest comes first, so that a frequent job does not push out the log of a nightly one.
         foreach (var old in stopped.DistinctBy(it => InstanceName.Parse(it.Spec.Instance).Api).Union(stopped).Skip(MaxStopped))
-        {
-            using var held = _ids.TryEnter(old.Spec.Id);
-            if (held is not null && Find(old.Spec.Id) == old)
-                Forget(old);
-        }
+            TryForget(old);
     }
 
-    public void SweepArtifacts() =>
-        site.Artifacts.Sweep(All.Where(it => it.View.State.Phase != InstancePhase.Stopped).Select(it => site.Artifacts.PathOf(it.Spec)).OfType<string>().ToHashSet());
+    /// <summary>Removes a stopped instance with its folder, unless it is being started again.</summary>
+    public bool TryForget(Instance instance) => TryChange(instance, () => Forget(instance));
+
+    /// <summary>Removes what an ended instance wrote, unless it is being started again. Its log and its exit reason stay.</summary>
+    public bool TryRemoveFiles(Instance instance) => TryChange(instance, () => Array.ForEach(instance.Folder.Written, site.Trash.Add));
+
+    public void SweepArtifacts() => site.Artifacts.Sweep(UsedArtifacts);
+
+    private bool TryChange(Instance instance, Action change)
+    {
+        using var held = _ids.TryEnter(instance.Spec.Id);
+        if (held is null || Find(instance.Spec.Id) != instance)
+            return false;
+        change();
+        return true;
+    }
+
+    private void Replace(Instance? previous, StartCall call, IPAddress address, Action<uint> announce)
+    {
+        var spec = call.Spec;
+        var owner = VolumeStore.OwnerOf(spec);
+        using var volumes = owner is null ? null : _volumeOwners.Enter(owner);
+        if (owner is not null && UsersOf(owner).FirstOrDefault() is { } other)
+            throw new InstanceRefusedException($"{other.Id} still uses the volumes of {owner}.");
+        // Its disk may not be mounted. Proctor starts a replacement as long as the volume is still listed.
+        var expected = PathsOf(spec).Intersect(site.Volumes.All.Select(volume => volume.Path)).Concat(previous is null ? [] : PathsOf(previous.Spec));
+        if (expected.FirstOrDefault(path => !Directory.Exists(path)) is { } missing)
+            throw new InstanceRefusedException($"Its volume {missing} is missing. Mount or restore it, or see 'crux volume ls'.");
+        if (previous is not null && !CanContinue(previous, spec))
+        {
+            Forget(previous);
+            previous = null;
+        }
+        _ports.Release(spec.Id);
+        Create(call, address, previous, announce);
+        changed();
+    }
 
     private IEnumerable<InstanceSpec> UsersOf(string owner) => All.Where(it => it.View.State.Phase != InstancePhase.Stopped && VolumeStore.OwnerOf(it.Spec) == owner).Select(it => it.Spec);
 
@@ -140,7 +194,7 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     {
         if (folder.ReadSpec() is not { } stored)
         {
-            folder.Delete();
+            folder.Delete(site.Trash);
             return;
         }
         var instance = new Instance(site, stored, folder, folder.ReadState(), changed);
@@ -149,6 +203,8 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
         _instances[instance.Spec.Id] = instance;
         if (instance.View.State.Phase != InstancePhase.Stopped)
             _ports.Restore(instance.Spec, IPAddress.Parse(stored.Start.NodeAddress), stored.Ports);
+        else
+            _ports.Remember(instance.Spec, stored.Ports);
     }
 
     private void Create(StartCall call, IPAddress address, Instance? previous, Action<uint> announce)
@@ -161,8 +217,11 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
         try
         {
             if (previous is null)
-                folder.Delete();
+                folder.Delete(site.Trash);
             stored.Ports.Add(_ports.Assign(call.Spec, address, previous?.Stored.Ports));
+            // Before anybody learns a new port.
+            if (stored.Ports.Count > 0 && !stored.Ports.Equals(previous?.Stored.Ports))
+                _ports.Save();
             announce(stored.User);
             folder.Create(stored, call.Spec.Image ? null : site.Artifacts.PathOf(call.Spec), site.Isolation.Users);
             foreach (var volume in call.Spec.Volumes.Where(volume => site.Volumes.Create(VolumeId.Of(call.Spec, volume), stored.User, path => PrepareVolume(stored, volume, path))))
@@ -230,7 +289,7 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     {
         try
         {
-            folder.Delete();
+            folder.Delete(site.Trash);
             lock (_users)
                 _users.Remove(user);
         }

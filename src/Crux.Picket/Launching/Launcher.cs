@@ -22,6 +22,7 @@ public static class Launcher
     public static void Run(string folder, uint? nodeUser, bool transient, Action<string> log, CancellationToken stopping)
     {
         _ = Libc.Umask(FileMask);
+        log = NeverFailing(log);
         folder = Libc.RealPath(Directory.CreateDirectory(folder, Modes.Searchable).FullName) ?? folder;
         if (Libc.OwnerOf(folder) != Libc.EffectiveUser() || (File.GetUnixFileMode(folder) & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)) != 0)
             throw new IOException($"Another user can change {folder}. Remove it, or give the launcher a folder of its own.");
@@ -32,6 +33,7 @@ public static class Launcher
         var site = new LauncherSite(folder, nodeUser ?? Libc.EffectiveUser(), isolation, DotnetRuntime.Find(), new ArtifactStore(artifacts), log);
         foreach (var parent in new[] { artifacts, site.Instances, LauncherSite.VolumesIn(folder) })
             Directory.CreateDirectory(parent).UnixFileMode = isolation.ParentMode;
+        site.Trash.Prepare();
         // Not disposed: threads that serve calls use it until the process exits.
         var supervisor = new Supervisor(site);
         supervisor.Table.Load();
@@ -48,7 +50,7 @@ public static class Launcher
             KillAll([.. supervisor.Table.All.Select(instance => instance.Tree).OfType<ProcessTree>()]);
     }
 
-    /// <summary>Stops all instances as <c>crux</c> would, with SIGTERM and then SIGKILL, and waits for them. The launcher then exits.</summary>
+    /// <summary>Stops all instances in the reverse order of their starts, with SIGTERM and then SIGKILL, and waits for them. The launcher then exits.</summary>
     /// <exception cref="InstanceRefusedException">No launcher answers.</exception>
     public static async Task ShutDownAsync(string folder, CancellationToken cancellationToken)
     {
@@ -95,6 +97,19 @@ public static class Launcher
         return thread;
     }
 
+    // The log may be a file on a full disk.
+    private static Action<string> NeverFailing(Action<string> log) => line =>
+    {
+        try
+        {
+            log(line);
+        }
+        catch (IOException)
+        {
+            // There is no other place for the line.
+        }
+    };
+
     private static void DoChores(LauncherSite site, Supervisor supervisor, LauncherServer server, bool transient, CancellationToken stopping)
     {
         var (idleAt, sweepAt) = (After(FirstClientLimit), 0L);
@@ -107,11 +122,13 @@ public static class Launcher
             try
             {
                 supervisor.Trim();
+                supervisor.Leftovers.Trim();
                 site.Volumes.Trash.Empty();
-                site.Trash.Empty();
                 if (Libc.BootMs >= sweepAt)
                 {
                     sweepAt = After(SweepPeriod);
+                    site.Trash.Retry();
+                    site.Volumes.Trash.Retry();
                     supervisor.Table.SweepArtifacts();
                 }
             }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Crux.Node.Security;
+using Crux.Picket.Disks;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
 
@@ -135,6 +136,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
         switch (request.CallCase)
         {
             case Request.CallOneofCase.Watch:
+                supervisor.Table.NoteNode();
                 Watch(stream);
                 break;
             case Request.CallOneofCase.Start:
@@ -159,6 +161,9 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
                 break;
             case Request.CallOneofCase.Exec:
                 return new() { Exec = new() { ExitCode = ExecSession.Run(supervisor.Table.Find(request.Exec.Id), request.Exec.Command, _execRoles, stream) } };
+            case Request.CallOneofCase.Disk:
+                var freed = request.Disk.Prune ? supervisor.Leftovers.Prune() : 0;
+                return new() { Disk = new() { FreedBytes = freed, Users = { LauncherDiskUsers.Measure(site, supervisor.Table) } } };
             case Request.CallOneofCase.Shutdown:
                 ShutDown();
                 break;
@@ -199,11 +204,16 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
     private void ShutDown()
     {
         _shuttingDown = true;
+        var began = Libc.BootMs;
         while (true)
         {
             var (seen, starts) = (supervisor.Revision, Interlocked.Add(ref _starts, 0));
-            foreach (var instance in supervisor.Table.All.Where(instance => !Lifecycle.IsFinished(instance.Spec, instance.View.State)).OrderByDescending(instance => instance.View.State.StartedBootMs))
-                instance.Stop();
+            var unfinished = supervisor.Table.All.Where(instance => !Lifecycle.IsFinished(instance.Spec, instance.View.State));
+            var byProcess = unfinished.ToLookup(instance => instance.Tree is not null);
+            var running = byProcess[true].Select(instance => instance.Spec).ToList();
+            var due = ShutdownOrder.Due(running, Libc.BootMs - began).Select(spec => spec.Id).ToHashSet();
+            foreach (var instance in byProcess[false].Concat(byProcess[true].Where(instance => due.Contains(instance.Spec.Id))))
+                instance.Stop(isShutdown: true);
             if (starts == 0 && !supervisor.IsBusy)
                 return;
             supervisor.WaitForChange(seen, HangUpPeriod);

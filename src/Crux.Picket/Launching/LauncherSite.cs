@@ -12,6 +12,8 @@ internal sealed record LauncherSite(string Folder, uint NodeUser, Isolation Isol
 
     public Trash Trash { get; } = new(Path.Combine(Folder, "trash"));
 
+    public PortPool Ports { get; } = PortPool.ForThisMachine(new PortLedger(Path.Combine(Folder, "ports1")));
+
     public static string VolumesIn(string folder) => Path.Combine(folder, "volumes");
 
     public static string InstancesIn(string folder) => Path.Combine(folder, "instances");

@@ -22,6 +22,8 @@ internal static class Lifecycle
     /// <summary>Whether a job has its result, and must not run again.</summary>
     public static bool IsFinished(InstanceSpec spec, InstanceState state) => spec.Job && state.Phase is InstancePhase.Exited or InstancePhase.Failed;
 
+    public static int StopMsOf(InstanceSpec spec) => spec.StopWithinMs > 0 ? spec.StopWithinMs : DefaultStopMs;
+
     public static bool MayRun(InstanceSpec spec, long leaseMs, long now) => !spec.Exclusive || now < leaseMs - LeaseTermMs;
 
     /// <summary>Moves <paramref name="state"/> to the phase that follows the exit of all its processes.</summary>

@@ -25,8 +25,17 @@ internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user
         ? null
         : new(ProcessHandle.Adopt(state.Pid, state.StartTicks), new Cgroup([.. state.Cgroups]), Libc.EffectiveUser() == 0 && InstanceUsers.IsInstance(state.User) ? state.User : null, state.StopSignal);
 
-    /// <summary>Sends the stop signal to the main process, which should stop its children.</summary>
-    public void Terminate() => main?.Signal(stopSignal > 0 ? stopSignal : Libc.SigTerm);
+    /// <summary>Sends the stop signal to the main process, which should stop its children, and then SIGCONT to all.</summary>
+    public void Terminate()
+    {
+        if (main is null)
+            return;
+        main.Signal(stopSignal > 0 ? stopSignal : Libc.SigTerm);
+        // A process that has had SIGSTOP handles no signal until it continues.
+        main.Signal(Libc.SigCont);
+        var members = cgroup.Exists ? cgroup.Members() : [-main.Pid];
+        members.ForEach(pid => Libc.Kill(pid, Libc.SigCont));
+    }
 
     /// <summary>Sends SIGKILL to all. Returns whether any was still alive.</summary>
     public bool Kill()

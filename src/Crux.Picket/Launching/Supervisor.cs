@@ -1,3 +1,4 @@
+using Crux.Picket.Disks;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
 
@@ -17,11 +18,14 @@ internal sealed class Supervisor : IDisposable
         _site = site;
         Table = new InstanceTable(site, Changed);
         Leases = new LeaseGuard(() => Table.All);
+        Leftovers = new LeftoverDriver(site, Table);
     }
 
     public InstanceTable Table { get; }
 
     public LeaseGuard Leases { get; }
+
+    public LeftoverDriver Leftovers { get; }
 
     public long Revision => Volatile.Read(ref _revision);
 

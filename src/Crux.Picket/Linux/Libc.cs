@@ -6,7 +6,7 @@ namespace Crux.Picket.Linux;
 /// <summary>The calls of the C library that .NET does not offer. The constants hold on x86-64 and arm64.</summary>
 internal static unsafe partial class Libc
 {
-    public const int SigKill = 9, SigTerm = 15;
+    public const int SigKill = 9, SigTerm = 15, SigCont = 18;
     public const int ReadOnly = 0, WriteOnly = 1, ReadWrite = 2, Create = 0x40, NonBlocking = 0x800, CloseOnExec = 0x80000, PathOnly = 0x200000;
     public const int LockShared = 1, LockExclusive = 2, LockNoWait = 4, Unlock = 8;
     public const int Interrupted = 4, TryAgain = 11;
@@ -49,6 +49,14 @@ internal static unsafe partial class Libc
         var status = stackalloc uint[64];
         Demand(Statx(CurrentDirectory, path, 0, WantOwners, status), $"inspect {path}");
         return (status[OwnerField], status[OwnerField + 1]);
+    }
+
+    /// <summary>The file system that holds <paramref name="path"/>; null if the path can't be inspected.</summary>
+    public static (uint Major, uint Minor)? DeviceOf(string path)
+    {
+        const int DeviceField = 34;
+        var status = stackalloc uint[64];
+        return Statx(CurrentDirectory, path, 0, 0, status) == 0 ? (status[DeviceField], status[DeviceField + 1]) : null;
     }
 
     /// <summary>Changes the owner, of a symbolic link itself.</summary>

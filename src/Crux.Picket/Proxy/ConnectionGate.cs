@@ -14,6 +14,7 @@ internal sealed class ConnectionGate(NodeContext node, StatusBoard board)
     private const string Method = "/tcp/Connect";
 
     private readonly ConcurrentDictionary<SocketEnd, Func<bool>> _open = [];
+    private readonly OwnPorts _ports = new(node.Facts.Address.ToIPAddress());
 
     public Task RunAsync(CancellationToken stopping) => Task.WhenAll(ReviewAsync(node.View.WatchAsync(stopping)), ReviewAsync(node.Rules.WatchAsync(stopping)));
 
@@ -46,7 +47,7 @@ internal sealed class ConnectionGate(NodeContext node, StatusBoard board)
             node.Events.Publish("alarm", problem);
         if (problem is not null)
             throw new IOException(problem);
-        var socket = await PortProbe.ConnectAsync(node.Facts.Address.ToIPAddress(), view.State.Ports[port.Name], cancellationToken);
+        var socket = await _ports.ConnectAsync(view.State, view.State.Ports[port.Name], cancellationToken);
         return Guard(new SocketEnd(socket), () => node.View.Current.Find(from) is not null && (ReferenceEquals(rules, node.Rules.Current) || Judge(node.Rules.Current, from, caller, target).Problem is null));
     }
 

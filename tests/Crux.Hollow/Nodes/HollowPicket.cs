@@ -3,6 +3,7 @@ using Crux.Hollow.Site;
 using Crux.Machines.Registry;
 using Crux.Node.Systems;
 using Crux.Picket;
+using Crux.Picket.Disks;
 using Crux.Picket.Protocol;
 using Crux.Placement;
 using Crux.Services;
@@ -70,6 +71,10 @@ internal sealed class HollowPicket(NodeContext node) : INodeSystem, IPicket
 
     public IReadOnlyList<ResourceUse> ReadUsage() =>
         [.. _tracked.Current.Where(it => it.Status.Pid != 0).Select(it => new ResourceUse(it.Status, 0, 0, 0, 0))];
+
+    public DiskRoom ReadDisk() => new(TotalBytes: 1L << 40, FreeBytes: 1L << 40, UsedBytes: 0);
+
+    public Task<DiskUse> MeasureDiskAsync(bool prune, CancellationToken cancellationToken) => throw NoProcess();
 
     public Task RenderAsync(InstanceSpec spec, CancellationToken cancellationToken) => throw NoProcess();
 
