@@ -25,11 +25,16 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
     public IReadOnlyList<Google.Protobuf.Reflection.ServiceDescriptor> OperatorServices => [CommandDesk.Descriptor];
 
     public IEnumerable<string> Warnings =>
-        _local.Warnings.Concat(_driver?.DiskProblem is { } problem ? [problem] : []).Concat(_link?.Warnings ?? []);
+        _local.Warnings.Concat(new[] { _driver?.DiskProblem, LowDisk }.OfType<string>()).Concat(_link?.Warnings ?? []);
+
+    public DiskWatch Disk { get; } = new(node);
 
     /// <summary>This node's instances, without asking proctor.</summary>
     public IEnumerable<InstanceState> Instances =>
         _driver?.Report(Inventory()) is { } report ? report.Instances.Select(instance => InstanceStates.Describe(node.Facts.Id, report.Inventory, instance)) : [];
+
+    // A proctor that gets this node's reports names the disk itself.
+    private string? LowDisk => _link is { IsHeard: true } ? null : Disk.Warning;
 
     /// <summary>Makes the system, and tells pastiche which files it needs.</summary>
     public static DeanSystem Create(NodeContext node)
@@ -58,8 +63,8 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
         if (problem is not null)
             _reporter.ShareFileProblem(problem);
         var driver = _driver = new DeanDriver(new DeanMachine(stored is null ? null : new DeanShare(stored, []), _local.Instances), store, new Wakeup(node.Clock.Time), node, _reporter);
-        var link = _link = new ProctorLink(driver, ReadInventoryAsync, node, _reporter);
-        await Loops.UntilFirstEndsAsync(stopping, driver.RunAsync, link.RunAsync);
+        var link = _link = new ProctorLink(driver, Disk, ReadInventoryAsync, node, _reporter);
+        await Loops.UntilFirstEndsAsync(stopping, driver.RunAsync, link.RunAsync, Disk.RunAsync);
     }
 
     private IEnumerable<string> ListNeeded() => _driver?.ListNeeded() ?? new DeanMachine(new DeanShare(new ShareStore(node.FlockDirectory).Read(out _) ?? new(), []), []).Needed;
@@ -80,7 +85,9 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
         return Inventory();
     }
 
-    private NodeInventory Inventory() => new()
+    private NodeInventory Inventory() => Inventory(Disk.Space);
+
+    private NodeInventory Inventory(DiskSpace disk) => new()
     {
         Name = node.View.Current.Find(node.Facts.Id)?.Name ?? node.Facts.Name,
         Address = node.Facts.Address.ToIPAddress().ToString(),
@@ -88,5 +95,7 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
         CpuMillis = (Environment.ProcessorCount * 1_000) - _local.Instances.Sum(instance => instance.Spec.CpuMillis),
         MemoryBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - _local.Instances.Sum(instance => instance.Spec.MemoryBytes),
         Attributes = { _attributes.ToDictionary() },
+        DiskBytes = disk.TotalBytes,
+        DiskFreeBytes = disk.FreeBytes,
     };
 }

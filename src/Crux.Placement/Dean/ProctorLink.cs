@@ -10,7 +10,8 @@ using Grpc.Core;
 namespace Crux.Placement.Dean;
 
 /// <summary>A dean's stream to proctor: reports go out, shares and leases come in. It follows the leader, and reconnects with back-off.</summary>
-internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<NodeInventory>> readInventory, NodeContext node, PlacementReporter reporter)
+internal sealed class ProctorLink(
+    DeanDriver dean, DiskWatch disk, Func<CancellationToken, Task<NodeInventory>> readInventory, NodeContext node, PlacementReporter reporter)
 {
     private const int MaxQuietPeriods = 5;
 
@@ -29,6 +30,9 @@ internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<
 
     /// <summary>What proctor warns of.</summary>
     public IEnumerable<string> Warnings => _notice?.Warnings ?? [];
+
+    /// <summary>Whether a proctor of release 0.3.0 or later gets the reports.</summary>
+    public bool IsHeard => _notice is not null;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -111,6 +115,7 @@ internal sealed class ProctorLink(DeanDriver dean, Func<CancellationToken, Task<
         while (true)
         {
             var report = dean.Report(await readInventory(cancellationToken));
+            report.DiskUsers = disk.Users;
             report.Followed.AddRange(await node.Reeve.ListFollowedApisAsync(cancellationToken));
             var needsLease = report.Instances.Any(instance => instance is { Assignment.Exclusive: true } or { Status.Phase: InstancePhase.Stopping });
             if (needsLease || last is null || !report.SaysTheSameAs(last))
