@@ -1,13 +1,15 @@
 using Crux.Monitoring.Events;
 using Crux.Monitoring.Logging;
 using Crux.Monitoring.Surveys;
+using Crux.Monitoring.Usage;
 using Crux.Scheduling;
 using Grpc.Core;
 
 namespace Crux.Monitoring;
 
 /// <summary>What <c>crux</c> and its dashboard call on any node.</summary>
-internal sealed class MonitorDeskService(OverviewSource overviews, SurveyDriver surveys, RecentLog log, LostNodes lost) : MonitorDesk.MonitorDeskBase
+internal sealed class MonitorDeskService(OverviewSource overviews, SurveyDriver surveys, RecentLog log, LostNodes lost, NodeDisks disks)
+    : MonitorDesk.MonitorDeskBase
 {
     public override Task<ListLostReply> ListLost(ListLostRequest request, ServerCallContext context) => Task.FromResult(new ListLostReply { Nodes = { lost.List() } });
 
@@ -18,6 +20,10 @@ internal sealed class MonitorDeskService(OverviewSource overviews, SurveyDriver 
         : throw new RpcException(new Status(StatusCode.InvalidArgument, "Survey changes nothing. Call SetLevel."));
 
     public override Task<SurveyReply> SetLevel(SurveyRequest request, ServerCallContext context) => surveys.StartAsync(request, context.CancellationToken);
+
+    public override Task<DiskReply> GetDisk(DiskRequest request, ServerCallContext context) => disks.AskAsync(request, prune: false, context);
+
+    public override Task<DiskReply> PruneDisk(DiskRequest request, ServerCallContext context) => disks.AskAsync(request, prune: true, context);
 
     public override Task<DaemonLog> GetDaemonLog(DaemonLogRequest request, ServerCallContext context) => Task.FromResult(new DaemonLog { Lines = { log.Lines } });
 }

@@ -48,6 +48,7 @@ public sealed class MonitorSystem : INodeSystem, IDisposable
     public void AddServices(IServiceCollection services)
     {
         services.AddSingleton(_levels).AddSingleton(_overviews).AddSingleton(_surveys).AddSingleton(_log).AddSingleton(_events.Lost);
+        services.AddSingleton<NodeDisks>();
         services.AddSingleton(new IntentEvents(_events)).AddGrpc(grpc => grpc.Interceptors.Add<IntentEvents>());
         if (_telemetry is not null)
             services.AddSingleton<CallTelemetry>().AddGrpc(grpc => grpc.Interceptors.Add<CallTelemetry>());

@@ -17,6 +17,7 @@ internal static class NodeCommand
         Placement.ChangeCommands.CreateDrain(terminal, options),
         Placement.ChangeCommands.CreateUndrain(terminal, options),
         Placement.HoldCommand.CreateForget(terminal, options),
+        Monitoring.NodeDiskCommand.Create(terminal, options),
         NodeSafeToStopCommand.Create(terminal, options),
         NodeIdentityCommand.Create(terminal, options),
         CreateList(terminal, options),

@@ -9,4 +9,5 @@ namespace Crux.Cli.Monitoring;
 [JsonSerializable(typeof(GroupLevelsJson))]
 [JsonSerializable(typeof(BundleJson))]
 [JsonSerializable(typeof(LinkJson))]
+[JsonSerializable(typeof(NodeDiskJson))]
 internal sealed partial class MonitoringJson : JsonSerializerContext;

@@ -45,7 +45,7 @@ internal static class TopCommand
             var top = new TopJson(
                 [.. reply.Instances.Select(it => new TopInstanceJson(
                     it.Service, it.Instance, it.Index, it.Id, it.Node, it.Cpu, it.CpuLimit > 0 ? it.CpuLimit : null, it.MemoryBytes, it.MemoryLimitBytes > 0 ? it.MemoryLimitBytes : null))],
-                [.. busiest.Select(it => new TopNodeJson(it.Name, it.Cpu, it.Cores, it.MemoryBytes, it.MemoryTotalBytes, it.Instances))],
+                [.. busiest.Select(ToJson)],
                 ofNodes ? reply.Nodes.Count > question.Limit : reply.Truncated,
                 reply.Missing);
             if (!watches)
@@ -64,6 +64,12 @@ internal static class TopCommand
         }
     }
 
+    private static TopNodeJson ToJson(NodeUsage node)
+    {
+        var json = new TopNodeJson(node.Name, node.Cpu, node.Cores, node.MemoryBytes, node.MemoryTotalBytes, node.Instances, null, null);
+        return node.DiskTotalBytes > 0 ? json with { DiskFreeBytes = node.DiskFreeBytes, DiskTotalBytes = node.DiskTotalBytes } : json;
+    }
+
     private static void Write(Terminal terminal, TopJson top, bool ofNodes)
     {
         if (!ofNodes && top.Instances.Count == 0)
@@ -71,9 +77,15 @@ internal static class TopCommand
             terminal.Out.WriteLine("No matching instance is running. See 'crux ps'.");
             return;
         }
-        var table = ofNodes ? new TextTable("NODE", "CPU", "CORES", "MEMORY", "TOTAL", "INSTANCES") : new TextTable("NAME", "INSTANCE", "NODE", "CPU", "LIMIT", "MEMORY", "LIMIT");
+        var table = ofNodes
+            ? new TextTable("NODE", "CPU", "CORES", "MEMORY", "TOTAL", "INSTANCES", "FREE DISK")
+            : new TextTable("NAME", "INSTANCE", "NODE", "CPU", "LIMIT", "MEMORY", "LIMIT");
         foreach (var it in ofNodes ? top.Nodes : [])
-            table.Add(new Cell(it.Name, Tone.Strong), Use($"{it.Cpu:0.00}", it.Cpu / it.Cores), $"{it.Cores}", Memory(it.MemoryBytes, it.MemoryTotalBytes), Size(it.MemoryTotalBytes), $"{it.Instances}");
+        {
+            table.Add(
+                new Cell(it.Name, Tone.Strong), Use($"{it.Cpu:0.00}", it.Cpu / it.Cores), $"{it.Cores}", Memory(it.MemoryBytes, it.MemoryTotalBytes),
+                Size(it.MemoryTotalBytes), $"{it.Instances}", Use(Size(it.DiskFreeBytes), 1 - ((double?)it.DiskFreeBytes / it.DiskTotalBytes)));
+        }
         foreach (var it in ofNodes ? [] : top.Instances)
         {
             table.Add(

@@ -2,6 +2,7 @@ using Crux.Monitoring.Events;
 using Crux.Monitoring.Logging;
 using Crux.Monitoring.Usage;
 using Crux.Node.Systems;
+using Crux.Placement.Dean;
 using Crux.Services.Operator;
 using Crux.Services.Trust;
 using Microsoft.Extensions.Logging;
@@ -28,6 +29,9 @@ internal sealed class NodeAnswers(NodeContext node, UsageSampler usage, EventDri
             Topic.Levels => Levels(question.Service, question.SetLevel),
             _ => new() { Warnings = { $"The fulcrum on {node.Facts.Name} is too old for this question." } },
         };
+        // It names instances of any horde.
+        if (question is { Topic: Topic.Usage, Horde.Length: 0 } && DiskWatch.Of(node).Warning is { } lowDisk)
+            reply.Warnings.Add(lowDisk);
         reply.Answered = 1;
         return MonitorScopes.Filter(reply, question.Horde);
     }

@@ -76,7 +76,7 @@ internal sealed class SurveyDriver(NodeContext node, NodeAnswers answers)
         }
     }
 
-    private async Task<Member?> FindAsync(SurveyNode wanted, CancellationToken cancellationToken)
+    public async Task<Member?> FindAsync(SurveyNode wanted, CancellationToken cancellationToken)
     {
         if (!NodeId.TryParse(wanted.Id, out var id) || !NetAddress.TryParse(wanted.Address, out var address))
             return null;

@@ -36,6 +36,7 @@ internal sealed class UsageSampler(NodeContext node)
             MemoryBytes = it.MemoryBytes,
             MemoryLimitBytes = it.MemoryLimitBytes,
         });
+        var disk = node.Get<IPicket>().ReadDisk();
         var whole = new NodeUsage
         {
             Name = name,
@@ -44,6 +45,8 @@ internal sealed class UsageSampler(NodeContext node)
             MemoryBytes = machine.MemoryBytes,
             MemoryTotalBytes = machine.MemoryTotalBytes,
             Instances = now.Instances.Count,
+            DiskFreeBytes = disk.FreeBytes,
+            DiskTotalBytes = disk.TotalBytes,
         };
         return new() { Instances = { instances }, Nodes = { service.Length == 0 ? [whole] : Array.Empty<NodeUsage>() } };
     }
