@@ -44,7 +44,7 @@ public interface IPicket
     /// <summary>Says which calls the instances get, from now on and from their first registration. The newest instance comes first.</summary>
     void Stage(IReadOnlyList<(string Instance, Staging Staging)> stages);
 
-    /// <summary>An instance's standard output and error, in chunks that end at line ends where possible. Empty for an unknown id.</summary>
+    /// <summary>An instance's standard output and error, in chunks of whole lines. Empty for an unknown id.</summary>
     /// <param name="tailLines">How many of the lines written so far to begin with.</param>
     /// <param name="follow">Whether to go on with new output, across restarts, until the instance is stopped.</param>
     IAsyncEnumerable<OutputChunk> ReadLogAsync(string id, int tailLines, bool follow, CancellationToken cancellationToken, long sinceUnixMs = 0);

@@ -1,6 +1,10 @@
 namespace Crux.Picket;
 
-/// <summary>A part of an instance's output. The first one may be empty.</summary>
+/// <summary>Whole lines of an instance's output, or none. Only the last line of a process or a reading may lack its line end.</summary>
 /// <param name="LineUnixMs">When each line began; 0 or missing if that is unknown.</param>
 /// <param name="IsCaughtUp">Whether all that was written before the reading began has now been read.</param>
-public sealed record OutputChunk(ReadOnlyMemory<byte> Data, IReadOnlyList<long> LineUnixMs, bool IsCaughtUp);
+public sealed record OutputChunk(ReadOnlyMemory<byte> Data, IReadOnlyList<long> LineUnixMs, bool IsCaughtUp)
+{
+    /// <summary>Why output is missing, as a phrase that follows the instance's name; empty if none is.</summary>
+    public string Warning { get; init; } = "";
+}

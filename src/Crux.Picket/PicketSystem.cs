@@ -167,18 +167,19 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     public async IAsyncEnumerable<OutputChunk> ReadLogAsync(string id, int tailLines, bool follow, [EnumeratorCancellation] CancellationToken cancellationToken, long sinceUnixMs = 0)
     {
         var call = new LogCall { Id = id, Offset = -1, TailLines = tailLines, SinceUnixMs = sinceUnixMs };
+        var lines = new OutputLines();
         for (long? end = null, firstEnd = null; _launcher.IsNeeded;)
         {
             var chunk = await TryReadLogAsync(call, follow, cancellationToken);
             if (chunk is not null)
             {
                 (call.Offset, end) = (chunk.Next, follow || end is null ? chunk.End : Math.Min(end.Value, chunk.End));
-                if (!chunk.Data.IsEmpty || firstEnd is null)
-                    yield return new(chunk.Data.Memory, chunk.LineUnixMs, chunk.Next >= Math.Min(firstEnd ??= chunk.End, chunk.End));
+                var isLast = chunk.Next >= end && (!follow || chunk.Closed);
+                yield return lines.Take(chunk, isLast, isCaughtUp: chunk.Next >= Math.Min(firstEnd ??= chunk.End, chunk.End));
+                if (isLast)
+                    yield break;
                 if (chunk.Next < end)
                     continue;
-                if (!follow || chunk.Closed)
-                    yield break;
             }
             await Task.Delay(FollowPeriod, _context.Clock.Time, cancellationToken);
         }

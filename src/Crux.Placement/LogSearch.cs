@@ -11,8 +11,8 @@ public static class LogSearch
 {
     private const int MaxPatternLength = 512;
 
-    /// <summary>A line takes up to 64 KiB, so this keeps a message below gRPC's limit.</summary>
-    private const int MaxChunkLines = 32;
+    /// <summary>A chunk ends with the line that passes this size. A line takes up to 1 MiB, so a message stays below gRPC's limit.</summary>
+    private const int ChunkBytes = 64 << 10;
 
     /// <summary>Compiles a pattern whose matching takes linear time.</summary>
     /// <exception cref="RpcException">It is not valid; the message says why.</exception>
@@ -40,6 +40,8 @@ public static class LogSearch
         var (regex, found) = (Compile(pattern), new Queue<(byte[] Line, long UnixMs)>());
         await foreach (var chunk in chunks.WithCancellation(cancellationToken))
         {
+            if (chunk.Warning.Length > 0)
+                yield return chunk with { Data = default, LineUnixMs = [] };
             var rest = chunk.Data;
             for (var number = 0; !rest.IsEmpty; number++)
             {
@@ -52,11 +54,22 @@ public static class LogSearch
             }
             if (!chunk.IsCaughtUp)
                 continue;
-            foreach (var lines in found.Chunk(MaxChunkLines))
-                yield return new(lines.SelectMany(it => it.Line).ToArray(), [.. lines.Select(it => it.UnixMs)], IsCaughtUp: true);
-            found.Clear();
+            while (found.Count > 0)
+                yield return TakeChunk(found);
             tailLines = int.MaxValue;
         }
+    }
+
+    private static OutputChunk TakeChunk(Queue<(byte[] Line, long UnixMs)> found)
+    {
+        var data = new List<byte>();
+        var times = new List<long>();
+        while (data.Count < ChunkBytes && found.TryDequeue(out var next))
+        {
+            data.AddRange(next.Line);
+            times.Add(next.UnixMs);
+        }
+        return new(data.ToArray(), times, IsCaughtUp: true);
     }
 
     private static RpcException Invalid(string message) => new(new Status(StatusCode.InvalidArgument, message));

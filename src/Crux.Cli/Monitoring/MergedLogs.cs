@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Unicode;
 using Crux.Placement;
 using Grpc.Core;
 
@@ -49,7 +51,18 @@ internal static class MergedLogs
         }
     }
 
-    private static IEnumerable<LogLine> Split(LogPart part) => part.Output.ToStringUtf8() is { Length: > 0 } output
-        ? (output.EndsWith('\n') ? output[..^1] : output).Split('\n').Select((text, number) => new LogLine(part.LineUnixMs.ElementAtOrDefault(number), part.Id, part.Index, part.Node, text))
-        : [];
+    private static List<LogLine> Split(LogPart part)
+    {
+        var lines = new List<LogLine>();
+        for (var rest = part.Output.Span; !rest.IsEmpty;)
+        {
+            var line = rest.IndexOf((byte)'\n') is >= 0 and var end ? rest[..end] : rest;
+            rest = rest[Math.Min(rest.Length, line.Length + 1)..];
+            lines.Add(new(part.LineUnixMs.ElementAtOrDefault(lines.Count), part.Id, part.Index, part.Node, Encoding.UTF8.GetString(line))
+            {
+                Bytes = Utf8.IsValid(line) ? null : line.ToArray(),
+            });
+        }
+        return lines;
+    }
 }

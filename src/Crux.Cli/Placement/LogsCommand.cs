@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using Crux.Cli.Monitoring;
 using Crux.Cli.Text;
 using Crux.Placement;
@@ -63,10 +64,22 @@ internal static class LogsCommand
                 var at = line.UnixMs == 0 ? null : Words.At(line.UnixMs);
                 var origin = new Cell($"{(withTimes ? $"{at ?? "-"} " : "")}{name}.{line.Index} {line.Node} |", Tone.Faint);
                 run.Tell(
-                    () => new LogLineJson(name, line.Index, line.Id, line.Node, line.Text, at),
-                    terminal => terminal.Out.WriteLine($"{origin.For(terminal)} {(terminal.Width is null ? line.Text : PlacementText.Printable(line.Text))}"));
+                    () => new LogLineJson(name, line.Index, line.Id, line.Node, line.Text, at, line.Bytes is { } bytes ? Convert.ToBase64String(bytes) : null),
+                    terminal => Write(terminal, origin, line));
             }
         }
         return ExitCode.Ok;
+    }
+
+    private static void Write(Terminal terminal, Cell origin, LogLine line)
+    {
+        if (terminal.Width is not null || line.Bytes is null)
+        {
+            terminal.Out.WriteLine($"{origin.For(terminal)} {(terminal.Width is null ? line.Text : PlacementText.Printable(line.Text))}");
+            return;
+        }
+        terminal.Out.Flush();
+        using var output = terminal.OpenOutput();
+        output.Write([.. Encoding.UTF8.GetBytes(origin.For(terminal)), (byte)' ', .. line.Bytes, (byte)'\n']);
     }
 }

@@ -27,6 +27,7 @@ internal sealed class OutputLog
     private readonly string _folder;
     private readonly OutputTimes _times;
     private long _end;
+    private long _droppedBytes;
 
     public OutputLog(string folder)
     {
@@ -57,22 +58,29 @@ internal sealed class OutputLog
         Libc.Fcntl(Pipe, SetPipeSize, owner is null ? PipeBytes / 8 : PipeBytes);
     }
 
-    /// <summary>A blocking end of the open pipe, for a new process.</summary>
-    public SafeFileHandle OpenWriter() => Libc.Open(PipePath, Libc.ReadWrite);
+    /// <summary>A blocking end of the open pipe, for a new process. Its output begins on a line of its own.</summary>
+    public SafeFileHandle OpenWriter()
+    {
+        TryAddLines("");
+        return Libc.Open(PipePath, Libc.ReadWrite);
+    }
 
-    /// <summary>Moves waiting output into the segments. Output that the disk refuses is dropped, so that the instance never blocks on it.</summary>
+    /// <summary>Moves waiting output into the segments.</summary>
+    /// <remarks>Output that the disk refuses is dropped, so that the instance never blocks on it. A line says so once there is room.</remarks>
     public void Pump(int maxBytes = BatchBytes)
     {
+        NoteDropped();
         for (var left = maxBytes; Pipe is not null && left > 0;)
         {
             int moved;
             try
             {
-                moved = Store(Pipe, left);
+                // Nothing is stored before the note, or the gap would be marked at the wrong place.
+                moved = _droppedBytes > 0 ? Drop(Pipe) : Store(Pipe, left);
             }
             catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
             {
-                moved = (int)Libc.Read(Pipe, new byte[Wire.ChunkBytes], Wire.ChunkBytes);
+                moved = Drop(Pipe);
             }
             if (moved <= 0)
                 return;
@@ -89,7 +97,17 @@ internal sealed class OutputLog
         var data = ReadAt(offset, Wire.ChunkBytes).AsSpan();
         if (offset + data.Length < _end && data.LastIndexOf((byte)'\n') is >= 0 and var last)
             data = data[..(last + 1)];
-        return new() { Data = ByteString.CopyFrom(data), Next = offset + data.Length, End = _end, LineUnixMs = { _times.OfLines(data, offset) } };
+        return new()
+        {
+            Data = ByteString.CopyFrom(data),
+            Next = offset + data.Length,
+            End = _end,
+            LineUnixMs = { _times.OfLines(data, offset) },
+            InsideLine = IsInsideLine(offset),
+            AfterRemoved = offset == Start && offset > 0,
+            Idle = Pipe is null,
+            DroppedBytes = _droppedBytes,
+        };
     }
 
     /// <summary>The end of the output as text of at most <paramref name="maxBytes"/> bytes of UTF-8.</summary>
@@ -114,17 +132,63 @@ internal sealed class OutputLog
     {
         if (Poller.Wait([pipe.Number()], TimeSpan.Zero).Count == 0)
             return 0;
+        return Append((file, offset) =>
+        {
+            var moved = (int)Libc.Splice(pipe, 0, file, ref offset, (nint)Math.Min(maxBytes, SegmentBytes - offset), SpliceNoWait);
+            return moved < 0 && Marshal.GetLastPInvokeError() is Libc.TryAgain or Libc.Interrupted ? 0 : Libc.Demand(moved, "write the log");
+        });
+    }
+
+    private int Append(Func<SafeFileHandle, long, int> write)
+    {
         var (segment, offset) = Math.DivRem(_end, SegmentBytes);
-        if (offset == 0)
-            File.Delete(SegmentPath(segment - 2));
         _times.Add(_end, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         using var file = Libc.Open(SegmentPath(segment), Libc.WriteOnly | Libc.Create);
-        var moved = (int)Libc.Splice(pipe, 0, file, ref offset, (nint)Math.Min(maxBytes, SegmentBytes - offset), SpliceNoWait);
-        if (moved < 0 && Marshal.GetLastPInvokeError() is Libc.TryAgain or Libc.Interrupted)
-            return 0;
-        _end += Libc.Demand(moved, "write the log");
-        return moved;
+        var written = write(file, offset);
+        _end += written;
+        // Only after the write: a full disk must not cost the older output too. A launcher that was killed here has left one more.
+        for (var old = segment - 2; offset == 0 && written > 0 && File.Exists(SegmentPath(old)); old--)
+            File.Delete(SegmentPath(old));
+        return written;
     }
+
+    private int Drop(SafeFileHandle pipe)
+    {
+        var dropped = (int)Libc.Read(pipe, new byte[Wire.ChunkBytes], Wire.ChunkBytes);
+        _droppedBytes += Math.Max(0, dropped);
+        return dropped;
+    }
+
+    private void NoteDropped()
+    {
+        if (_droppedBytes > 0 && TryAddLines(OutputMarks.Dropped(_droppedBytes) + "\n"))
+            _droppedBytes = 0;
+    }
+
+    // Ends an unfinished line first.
+    private bool TryAddLines(string text)
+    {
+        try
+        {
+            for (var rest = Encoding.UTF8.GetBytes(IsInsideLine(_end) ? "\n" + text : text); rest.Length > 0;)
+            {
+                var part = rest[..(int)Math.Min(rest.Length, SegmentBytes - (_end % SegmentBytes))];
+                rest = rest[part.Length..];
+                Append((file, offset) =>
+                {
+                    RandomAccess.Write(file, part, offset);
+                    return part.Length;
+                });
+            }
+            return true;
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
+    private bool IsInsideLine(long offset) => offset > Start && ReadAt(offset - 1, 1)[0] != '\n';
 
     private long FindTail(int lines)
     {

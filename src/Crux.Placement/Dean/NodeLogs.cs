@@ -35,7 +35,20 @@ internal static class NodeLogs
     {
         var isSearch = request.Grep.Length > 0;
         var chunks = node.Get<IPicket>().ReadLogAsync(status.Id, isSearch ? int.MaxValue : tailLines, request.Follow, cancellationToken, request.SinceUnixMs);
-        await foreach (var chunk in isSearch ? LogSearch.FilterAsync(chunks, request.Grep, tailLines, cancellationToken) : chunks.Where(it => !it.Data.IsEmpty))
-            yield return new LogPart { Id = status.Id, Index = status.Index, Node = node.Facts.Name, Output = ByteString.CopyFrom(chunk.Data.Span), LineUnixMs = { chunk.LineUnixMs } };
+        await foreach (var chunk in isSearch ? LogSearch.FilterAsync(chunks, request.Grep, tailLines, cancellationToken) : chunks)
+        {
+            if (chunk.Warning.Length > 0)
+                yield return new LogPart { Warning = $"{ServiceNames.ApiOf(status.Instance)}.{status.Index} on {node.Facts.Name}: {chunk.Warning}" };
+            if (chunk.Data.IsEmpty)
+                continue;
+            yield return new LogPart
+            {
+                Id = status.Id,
+                Index = status.Index,
+                Node = node.Facts.Name,
+                Output = ByteString.CopyFrom(chunk.Data.Span),
+                LineUnixMs = { chunk.LineUnixMs },
+            };
+        }
     }
 }
