@@ -63,6 +63,17 @@ public sealed class DiscoveryTests
         }
         Assert.Equal(inode, await lab.ShellAsync("client", "stat -Lc '%i %y' list"));
 
+        // Another service takes the port of the one that has ended.
+        var farPort = (await lab.ListAsync(2)).Single().Ports["http"];
+        await lab.PicketOf(2).StopAsync("far", Cancel);
+        await UntilAsync(async () => (await lab.ListAsync(2)).Single().Phase == InstancePhase.Stopped, "the stop");
+        var successor = Server("successor").With(it => (it.Instance, it.Ports[0].Number) = ("bank1_0", farPort));
+        await lab.PicketOf(2).StartAsync(successor, [], Cancel);
+        Assert.DoesNotContain("successor", await lab.ShellAsync("client", send), StringComparison.Ordinal);
+        await UntilAsync(async () => await lab.ShellAsync("client", "cat list") == "", "no address");
+        Assert.Contains("NXDOMAIN", await RunAsync($"{dig} _sum1._tcp.crux SRV"), StringComparison.Ordinal);
+        Assert.DoesNotContain("successor", await lab.ShellAsync("client", send), StringComparison.Ordinal);
+
         static InstanceSpec Server(string id) => Exec(id, "/bin/busybox", "nc", "-ll", "-p", "{{port.http}}", "-e", "sh", "-c", $"md5sum; echo {id}").WithPort().With(it => it.Instance = "sum1_0");
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Crux.Machines.Registry;
 using Crux.Node.Systems;
@@ -10,14 +11,12 @@ namespace Crux.Picket.Discovery;
 /// <summary>Follows the services that this node's instances list or use, and has the launcher render their files again.</summary>
 internal sealed class TemplateDriver(NodeContext node, StatusBoard board, LauncherLink launcher, PicketReporter reporter)
 {
-    /// <summary>A file lists the best so many instances of a service.</summary>
-    private const int MaxAddresses = 1_000;
-
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1);
 
     private readonly RenderTimes _times = new(node.Clock.Now());
+    private readonly ConcurrentDictionary<(string Id, string Service), ListedAddresses> _listed = [];
 
-    /// <summary>The addresses for a spec's files. A service is left out, and so keeps its last ones, while it has none or the registry is not synchronized.</summary>
+    /// <summary>The addresses for a spec's files. A service that is left out keeps its last ones; see <see cref="ListedAddresses"/>.</summary>
     /// <param name="isFirst">Whether a partial answer is better than none.</param>
     public async Task<Dictionary<string, string>> FindAddressesAsync(InstanceSpec spec, bool isFirst, CancellationToken cancellationToken)
     {
@@ -27,8 +26,8 @@ internal sealed class TemplateDriver(NodeContext node, StatusBoard board, Launch
             try
             {
                 var answer = await QueryOf(spec, service).FindAsync(node.Reeve, cancellationToken);
-                if ((isFirst || answer is { IsComplete: true, Steward: StewardPhase.Ready }) && Offers.Listed(answer.Ranked) is { Count: > 0 } offers)
-                    found[service] = string.Join(',', offers.Take(MaxAddresses).Select(offer => offer.Entry.Address).Distinct().Order());
+                if (ChooseAddresses(spec.Id, service, answer, isFirst) is { } addresses)
+                    found[service] = addresses;
             }
             catch (InvalidOperationException problem)
             {
@@ -54,11 +53,27 @@ internal sealed class TemplateDriver(NodeContext node, StatusBoard board, Launch
             while (await changes.Reader.ReadAsync(stopping) && board.Current.Where(IsFollower).ToList() is { Count: > 0 } followers)
             {
                 watches.Follow([.. followers.SelectMany(it => it.View.Spec.Listed.Concat(it.View.Spec.Uses.Select(use => use.Service)).SelectMany(service => QueryOf(it.View.Spec, service).Candidates)).Select(it => it.ToString())]);
-                _times.KeepOnly(followers.Select(it => it.Status.Id));
+                KeepOnly([.. followers.Select(it => it.Status.Id)]);
                 foreach (var instance in followers.Where(it => it.View.Spec.Listed.Count > 0 && TakesSignals(it)))
                     await RefreshAsync(instance.View.Spec, stopping);
             }
         }
+    }
+
+    private string? ChooseAddresses(string id, string service, ReeveAnswer answer, bool isFirst)
+    {
+        if (isFirst)
+            return ListedAddresses.Serving(answer.Ranked) is { Length: > 0 } serving ? serving : null;
+        var listed = _listed.GetOrAdd((id, service), _ => new());
+        lock (listed)
+            return listed.Update(answer, node.View.Current, node.Clock.Now());
+    }
+
+    private void KeepOnly(HashSet<string> ids)
+    {
+        _times.KeepOnly(ids);
+        foreach (var key in _listed.Keys.Where(key => !ids.Contains(key.Id)))
+            _listed.TryRemove(key, out _);
     }
 
     private HordeQuery QueryOf(InstanceSpec spec, string service) => new(node.Facts.Group, HordeNames.HordeOf(spec.Instance), Selector.Parse(service));
