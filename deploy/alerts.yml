@@ -92,6 +92,12 @@ groups:
         annotations:
           summary: "{{ $labels.crux_service }}.{{ $labels.crux_index }} uses {{ $value | humanizePercentage }} of its memory."
           description: "It is killed at its limit. Raise 'memory' in its list."
+      - alert: CruxInstanceOutOfMemory
+        expr: increase(crux_instance_oom_kills_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A process of {{ $labels.crux_service }}.{{ $labels.crux_index }} was killed for lack of memory."
+          description: "See 'crux why {{ $labels.crux_service }}'."
       - alert: CruxCallsDenied
         expr: sum by (job, crux_service) (rate(crux_trust_calls_total{crux_outcome=~"denied|refused"}[5m])) > 0
         for: 10m

@@ -6,6 +6,7 @@ using Crux.Node.Systems;
 using Crux.Picket.Checks;
 using Crux.Picket.Discovery;
 using Crux.Picket.Disks;
+using Crux.Picket.Kernel;
 using Crux.Picket.Launching;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
@@ -29,6 +30,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     private readonly Registrar _registrar;
     private readonly StageDriver _stages;
     private readonly TemplateDriver _templates;
+    private readonly KernelDriver _kernel;
     private readonly SemaphoreSlim _starts = new(MaxStarts);
 
     // A lease may arrive before or during the start of its instance.
@@ -47,6 +49,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         _board = new StatusBoard(new Checker(_launcher, context.Facts.Address.ToIPAddress(), context.Clock.Time), reporter);
         _stages = new StageDriver(context.Heartbeater);
         _templates = new TemplateDriver(context, _board, _launcher, reporter);
+        _kernel = new KernelDriver(_board, context.Clock);
         _registrar = new Registrar(context.Heartbeater, context.Clock.Time, reporter);
     }
 
@@ -58,6 +61,9 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
 
     /// <inheritdoc/>
     public IReadOnlyList<VolumeStatus> Volumes { get; private set; } = [];
+
+    /// <summary>How often the kernel has enforced each instance's limits, by its id. The counts are a few seconds old.</summary>
+    public IReadOnlyDictionary<string, KernelCounts> KernelTotals => _kernel.Totals;
 
     internal StatusBoard Board => _board;
 
@@ -74,7 +80,11 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     public async Task RunAsync(CancellationToken stopping)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        Task[] loops = [_launcher.RunAsync(Apply, ending.Token), FollowVerdictsAsync(ending.Token), RegisterAsync(ending.Token), _stages.RunAsync(ending.Token), _templates.RunAsync(ending.Token)];
+        Task[] loops =
+        [
+            _launcher.RunAsync(Apply, ending.Token), FollowVerdictsAsync(ending.Token), RegisterAsync(ending.Token),
+            _stages.RunAsync(ending.Token), _templates.RunAsync(ending.Token), _kernel.RunAsync(ending.Token),
+        ];
         var first = await Task.WhenAny([.. loops, _board.Completion]);
         await ending.CancelAsync();
         await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

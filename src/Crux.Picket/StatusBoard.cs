@@ -17,6 +17,7 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
     private readonly Dictionary<string, Run> _runs = [];
     private readonly Dictionary<string, ServiceEntry> _entries = [];
     private readonly TaskCompletionSource _broken = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Dictionary<string, List<KernelAction>> _kernelActions = [];
     private Snapshot? _snapshot;
 
     /// <summary>Faults if a check loop does; never completes otherwise.</summary>
@@ -73,6 +74,19 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
         }
     }
 
+    /// <summary>Replaces what the kernel has done, by the instance's id.</summary>
+    public void Apply(Dictionary<string, List<KernelAction>> actions)
+    {
+        lock (_gate)
+        {
+            var isSame = actions.Count == _kernelActions.Count
+                && actions.All(it => _kernelActions.GetValueOrDefault(it.Key, []).SequenceEqual(it.Value));
+            _kernelActions = actions;
+            if (!isSame)
+                Publish();
+        }
+    }
+
     public void Dispose()
     {
         lock (_gate)
@@ -119,6 +133,8 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
             return;
         var entries = _entries.Values.Where(entry => !Registrar.Owns(entry)).ToLookup(entry => entry.Instance.ToString());
         var list = _snapshot.Instances.Select(view => Track(view, entries[InstanceName.Parse(view.Spec.Instance).ToString()])).ToList();
+        foreach (var status in list.Select(it => it.Status))
+            status.KernelActions.AddRange(_kernelActions.GetValueOrDefault(status.Id) ?? Enumerable.Empty<KernelAction>());
         var before = _latest.Current;
         if (!ReferenceEquals(before, NotLoaded) && list.SequenceEqual(before))
             return;

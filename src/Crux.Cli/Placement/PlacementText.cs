@@ -1,4 +1,6 @@
 using Crux.Cli.Text;
+using Crux.Picket;
+using Crux.Picket.Kernel;
 using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;
@@ -81,7 +83,21 @@ internal static class PlacementText
     /// <summary>A program's line without the control characters that a terminal would act on.</summary>
     public static string Printable(string line) => string.Concat(line.TrimEnd('\r').Select(c => char.IsControl(c) && c != '\t' ? '\uFFFD' : c));
 
-    private static string Note(InstanceState instance) => instance switch
+    /// <summary>What the kernel has done to an instance, when, and what to do.</summary>
+    public static string Describe(InstanceState instance, KernelAction action)
+    {
+        var when = action.SinceUnixMs == 0 ? "before that node's daemon started"
+            : $"first at {Words.At(action.SinceUnixMs)}{(action.Recent ? "" : ", but not in the last 10 minutes")}";
+        return $"{Label(instance)} on {instance.Node} {KernelText.Phrase(action.Kind)}, {when}. {KernelText.Advice(action.Kind)}";
+    }
+
+    private static string Note(InstanceState instance)
+    {
+        var actions = instance.Status.KernelActions.Where(action => action.Recent).Select(action => KernelText.Brief(action.Kind));
+        return string.Join("; ", actions.Prepend(StateNote(instance)).Where(note => note.Length > 0));
+    }
+
+    private static string StateNote(InstanceState instance) => instance switch
     {
         { State: InstanceStates.Unknown } => "its node is away",
         { State: InstanceStates.Serving, OutOfPlace.Length: > 0 } => "out of place",

@@ -58,6 +58,7 @@ internal static class SummaryText
     {
         { Unplaced: > 0 } => $"{service.Unplaced} without a node",
         _ when tally.OutOfPlace > 0 => $"{tally.OutOfPlace} out of place",
+        _ when tally.Limited > 0 => $"{tally.Limited} at a kernel limit",
         { RefusedChange.Length: > 0 } => "change refused",
         { Job: not null } => "job",
         { Rollout.State: not ("" or "done") } => service.Rollout.State,

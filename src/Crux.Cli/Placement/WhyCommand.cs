@@ -8,7 +8,7 @@ namespace Crux.Cli.Placement;
 /// <summary><c>crux why</c>: how a service's nodes were chosen, and what keeps it from serving.</summary>
 internal static class WhyCommand
 {
-    private const int MaxExitsShown = 3, MaxOutOfPlaceShown = 5;
+    private const int MaxExitsShown = 3, MaxOutOfPlaceShown = 5, MaxKernelActionsShown = 5;
 
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
@@ -31,10 +31,22 @@ internal static class WhyCommand
             PlacementText.WarnOfProctor(run, state);
             foreach (var instance in PlacementText.InOrder(state.Instances).Where(it => it.OutOfPlace.Length > 0).Take(MaxOutOfPlaceShown))
                 run.Warn(PlacementText.OutOfPlace(instance));
+            WarnOfKernel(run, state);
             run.Warn(RolloutText.Refusal(service) ?? "");
             return ExitCode.Ok;
         }));
         return command;
+    }
+
+    private static void WarnOfKernel(CommandRun run, PlacementState state)
+    {
+        var actions = PlacementText.InOrder(state.Instances)
+            .SelectMany(instance => instance.Status.KernelActions.Select(action => (Instance: instance, Action: action)))
+            .OrderBy(it => (!it.Action.Recent, it.Action.Kind)).ToList();
+        foreach (var (instance, action) in actions.Take(MaxKernelActionsShown))
+            run.Warn(PlacementText.Describe(instance, action));
+        if (actions.Count > MaxKernelActionsShown)
+            run.Warn($"The kernel has enforced a limit in {PlacementText.Count(actions.Count - MaxKernelActionsShown, "more case")}. The JSON has all.");
     }
 
     private static string DescribeUnlisted(string name, PlacementState state) => state is { Hold: not null, Instances.Count: > 0 }

@@ -70,6 +70,8 @@ internal sealed class EventDriver(NodeContext node)
             {
                 if (before is not null && EventTexts.OfInstance(before.GetValueOrDefault(status.Id), status, node.Facts.Name) is { } happened)
                     Add(happened);
+                foreach (var action in EventTexts.OfKernel(before?.GetValueOrDefault(status.Id), status, node.Facts.Name))
+                    Add(action);
             }
             before = statuses.ToDictionary(status => status.Id);
         }

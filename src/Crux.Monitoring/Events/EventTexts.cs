@@ -1,5 +1,6 @@
 using Crux.Intent;
 using Crux.Picket;
+using Crux.Picket.Kernel;
 
 namespace Crux.Monitoring.Events;
 
@@ -34,6 +35,19 @@ internal static class EventTexts
         var service = ServiceNames.ApiOf(now.Instance);
         return what is null ? null : new() { Kind = "instance", Service = service, Trouble = isTrouble, Text = $"{service}.{now.Index} on {node} {what.TrimEnd('.')}." };
     }
+
+    /// <summary>One event when the kernel begins to act against an instance, and none while it goes on.</summary>
+    public static IEnumerable<FlockEvent> OfKernel(InstanceStatus? before, InstanceStatus now, string node) =>
+        from action in now.KernelActions
+        where action.Recent && before?.KernelActions.Contains(action) != true
+        let service = ServiceNames.ApiOf(now.Instance)
+        select new FlockEvent
+        {
+            Kind = "instance",
+            Service = service,
+            Trouble = true,
+            Text = $"{service}.{now.Index} on {node} {KernelText.Phrase(action.Kind)}.",
+        };
 
     public static IEnumerable<FlockEvent> OfRollout(string service, RolloutSummary rollout)
     {

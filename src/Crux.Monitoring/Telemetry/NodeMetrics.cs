@@ -4,6 +4,7 @@ using Crux.Monitoring.Surveys;
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket;
+using Crux.Picket.Kernel;
 using Crux.Scheduling;
 using Crux.Scheduling.Rollouts;
 using Crux.Store;
@@ -27,6 +28,7 @@ internal sealed class NodeMetrics : IDisposable
         _node = node;
         AddNode();
         AddInstances(Shared(node.Get<IPicket>().ReadUsage));
+        AddKernel(node.Get<PicketSystem>());
         AddServices(Shared(() => overviews.Find(new()) is { State.Holding.Length: 0 } overview ? overview : new() { State = new() }));
     }
 
@@ -79,6 +81,23 @@ internal sealed class NodeMetrics : IDisposable
         Sum("crux.instance.cpu.limit", "{cpu}", "The cores that an instance may use; 0 for no limit.", it => it.CpuLimitMillis / 1000.0);
         Sum("crux.instance.memory.usage", "By", "The working set of an instance.", it => it.MemoryBytes);
         Sum("crux.instance.memory.limit", "By", "The memory that an instance may use; 0 for no limit.", it => it.MemoryLimitBytes);
+    }
+
+    private void AddKernel(PicketSystem picket)
+    {
+        void Add(string name, string unit, string description, Func<KernelCounts, double> value)
+        {
+            var totals = new RunningTotals<(string, int)>();
+            _meter.CreateObservableCounter(
+                name,
+                () => BySlot(totals.Update(_statuses.Select(it => (SlotOf(it), it.Id, value(picket.KernelTotals.GetValueOrDefault(it.Id)))))),
+                unit,
+                description);
+        }
+
+        Add("crux.instance.oom_kills", "{process}", "An instance's processes that were killed for lack of memory.", it => it.OomKills);
+        Add("crux.instance.refused_forks", "{fork}", "Processes and threads that the limit on their number refused.", it => it.RefusedForks);
+        Add("crux.instance.cpu.throttled_time", "s", "How long an instance waited at its CPU limit.", it => it.ThrottledMicroseconds / 1e6);
     }
 
     private void AddServices(Func<Overview> overview)

@@ -1,3 +1,4 @@
+using Crux.Picket.Kernel;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
 
@@ -22,7 +23,7 @@ internal sealed class Instance
     private readonly Action _changed;
     private volatile ProcessTree? _tree;
     private volatile InstanceView _view = new();
-    private (int? Status, bool OutOfMemory)? _exit;
+    private (int? Status, KernelCounts Counts)? _exit;
     private InstanceSpec _summary;
     private long _leaseMs;
     private long _pumpAtMs;
@@ -214,7 +215,7 @@ internal sealed class Instance
     {
         // A descriptor's number may have been reused since the poll, so the handle is asked again.
         if (_exit is null && (tree.Main is null || (ready.Contains(tree.Main.Handle.Number()) && tree.Main.WaitForExit(TimeSpan.Zero))))
-            _exit = (tree.Main?.Reap(), tree.Cgroup.RanOutOfMemory);
+            _exit = (tree.Main?.Reap(), tree.Cgroup.ReadCounts());
         if (_exit is not { } exit)
         {
             if (_state.Phase == InstancePhase.Stopping && now >= _state.DueBootMs)
@@ -227,8 +228,11 @@ internal sealed class Instance
         _log.Close();
         tree.Close();
         (_tree, _exit) = (null, null);
+        _state.OomKills += exit.Counts.OomKills;
+        _state.RefusedForks += exit.Counts.RefusedForks;
+        _state.ThrottledMicroseconds += exit.Counts.ThrottledMicroseconds;
         _state.LastOutput = _log.Last(LastOutputBytes);
-        Ended(tree.LeaseEnded ? "stopped: its lease ran out" : Lifecycle.Describe(exit.Status, exit.OutOfMemory), exit.Status == 0, tree.LeaseEnded, now);
+        Ended(tree.LeaseEnded ? "stopped: its lease ran out" : Lifecycle.Describe(exit.Status, exit.Counts.OomKills > 0), exit.Status == 0, tree.LeaseEnded, now);
     }
 
     private void Advance(long now)

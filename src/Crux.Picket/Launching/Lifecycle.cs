@@ -49,7 +49,9 @@ internal static class Lifecycle
     /// <summary>Describes a wait status for people.</summary>
     public static string Describe(int? waitStatus, bool outOfMemory) => waitStatus switch
     {
-        not 0 when outOfMemory => "killed: out of memory",
+        // SIGKILL, or the exit code that a shell and the container runtime make of it.
+        null or 9 or (137 << 8) when outOfMemory => "killed: out of memory",
+        not 0 when outOfMemory => $"{Describe(waitStatus, outOfMemory: false)}, after one of its processes was killed: out of memory",
         null => "exited while the launcher was not its parent; exit code unknown",
         { } status when (status & 0x7F) == 0 => $"exit code {(status >> 8) & 0xFF}",
         { } status => (status & 0x7F) switch

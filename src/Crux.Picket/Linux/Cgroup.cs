@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Crux.Picket.Kernel;
 
 namespace Crux.Picket.Linux;
 
@@ -14,9 +15,6 @@ internal sealed class Cgroup(IReadOnlyList<string> directories)
     public IReadOnlyList<string> Directories => directories;
 
     public bool Exists => directories.Any(Directory.Exists);
-
-    /// <summary>Whether the kernel has killed one of its processes for lack of memory.</summary>
-    public bool RanOutOfMemory => Lines("memory.events").Concat(Lines("memory.oom_control")).Any(line => line.StartsWith("oom_kill ", StringComparison.Ordinal) && line != "oom_kill 0");
 
     public static bool TryWrite(string path, string text)
     {
@@ -50,6 +48,17 @@ internal sealed class Cgroup(IReadOnlyList<string> directories)
             Set("memory.limit_in_bytes", $"{memoryBytes}");
             Set("memory.memsw.limit_in_bytes", $"{memoryBytes}");
         }
+    }
+
+    /// <summary>What the kernel has done to its processes; 0 where a controller is missing. It needs no privileges.</summary>
+    public KernelCounts ReadCounts()
+    {
+        var refused = Count("pids.events", "max ");
+        return new(
+            Count("memory.events", "oom_kill ") + Count("memory.oom_control", "oom_kill "),
+            // Kill sets the limit to 0, and what that refuses is not the instance's trouble.
+            refused > 0 && Lines("pids.max").Contains("0") ? 0 : refused,
+            Lines("cpu.stat").Sum(line => ValueOf(line, "throttled_usec ") + (ValueOf(line, "throttled_time ") / 1000)));
     }
 
     public void Add(int pid)
@@ -88,6 +97,11 @@ internal sealed class Cgroup(IReadOnlyList<string> directories)
         Libc.Demand((int)Libc.Write(file, Encoding.ASCII.GetBytes(text), text.Length), $"write '{text}' to {path}");
     }
 
+    private static long ValueOf(string line, string key) =>
+        line.StartsWith(key, StringComparison.Ordinal) && long.TryParse(line.AsSpan(key.Length), CultureInfo.InvariantCulture, out var value) ? value : 0;
+
+    private long Count(string name, string key) => Lines(name).Sum(line => ValueOf(line, key));
+
     private void Set(string name, string value)
     {
         foreach (var path in directories.Select(directory => Path.Combine(directory, name)).Where(File.Exists))
@@ -100,7 +114,7 @@ internal sealed class Cgroup(IReadOnlyList<string> directories)
         {
             return File.ReadAllLines(path);
         }
-        catch (IOException)
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
             return [];
         }

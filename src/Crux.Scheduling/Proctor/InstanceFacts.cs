@@ -4,6 +4,9 @@ namespace Crux.Scheduling.Proctor;
 /// <param name="State">One of <see cref="InstanceStates"/>.</param>
 internal readonly record struct InstanceFacts(string Name, string Node, string State, bool IsOutdated, bool IsOutOfPlace, bool IsOfJob)
 {
+    /// <summary>Whether the kernel has recently enforced one of its limits.</summary>
+    public bool IsLimited { get; init; }
+
     /// <summary>Whether it serves and stays, so that no command waits for it. The instance of a job has yet to end.</summary>
     public bool IsSettled => State == InstanceStates.Serving && !IsOutdated && !IsOutOfPlace && !IsOfJob;
 
@@ -20,5 +23,7 @@ internal readonly record struct InstanceFacts(string Name, string Node, string S
             tally.Outdated++;
         if (IsOutOfPlace)
             tally.OutOfPlace++;
+        if (IsLimited && State != InstanceStates.Stopped)
+            tally.Limited++;
     }
 }

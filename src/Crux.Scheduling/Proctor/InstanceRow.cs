@@ -18,7 +18,10 @@ internal readonly record struct InstanceRow(InstanceRecord Record, NodeRecord No
 
     public string State => Node.AwaySince is null || Record.HasExited ? InstanceStates.Of(Record.Report) : InstanceStates.Unknown;
 
-    public InstanceFacts Facts => new(Name, Node.Inventory.Name, State, IsOutdated, OutOfPlace.Length > 0, Outcome?.Job is not null);
+    public InstanceFacts Facts => new(Name, Node.Inventory.Name, State, IsOutdated, OutOfPlace.Length > 0, Outcome?.Job is not null)
+    {
+        IsLimited = Record.Report?.Status.KernelActions is { Count: > 0 } actions && actions.Any(action => action.Recent),
+    };
 
     private bool IsLocal => Record.Report is { Local: true };
 

@@ -15,7 +15,10 @@ public static class InstanceSummary
         state.Instances.AddRange(chosen);
 
         InstanceFacts FactsOf(InstanceState it) =>
-            new(it.Name, it.Node, it.State, it.Outdated, it.OutOfPlace.Length > 0, jobs.Contains(it.Name));
+            new(it.Name, it.Node, it.State, it.Outdated, it.OutOfPlace.Length > 0, jobs.Contains(it.Name))
+            {
+                IsLimited = it.Status.KernelActions.Any(action => action.Recent),
+            };
     }
 
     /// <summary>Adds the tallies to <paramref name="state"/>, and returns the instances to send.</summary>
