@@ -47,7 +47,9 @@ public interface IPicket
     /// <summary>An instance's standard output and error, in chunks of whole lines. Empty for an unknown id.</summary>
     /// <param name="tailLines">How many of the lines written so far to begin with.</param>
     /// <param name="follow">Whether to go on with new output, across restarts, until the instance is stopped.</param>
-    IAsyncEnumerable<OutputChunk> ReadLogAsync(string id, int tailLines, bool follow, CancellationToken cancellationToken, long sinceUnixMs = 0);
+    /// <param name="from">Instead of the last lines: the <see cref="OutputChunk.Next"/> of an earlier reading.</param>
+    IAsyncEnumerable<OutputChunk> ReadLogAsync(
+        string id, int tailLines, bool follow, CancellationToken cancellationToken, long sinceUnixMs = 0, long? from = null);
 
     /// <summary>The size of the disk that holds the instances. It costs one system call.</summary>
     DiskRoom ReadDisk();

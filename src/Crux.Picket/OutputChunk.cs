@@ -7,4 +7,7 @@ public sealed record OutputChunk(ReadOnlyMemory<byte> Data, IReadOnlyList<long> 
 {
     /// <summary>Why output is missing, as a phrase that follows the instance's name; empty if none is.</summary>
     public string Warning { get; init; } = "";
+
+    /// <summary>The offset at which another reading can go on after this chunk; null if there is none.</summary>
+    public long? Next { get; init; }
 }

@@ -5,7 +5,8 @@ using Crux.Picket.Protocol;
 namespace Crux.Picket;
 
 /// <summary>Makes whole lines of the launcher's chunks, for one reader, and marks what is missing. It does no IO.</summary>
-internal sealed class OutputLines
+/// <param name="from">The offset that the reader asks for first; null if it asks for the last lines.</param>
+internal sealed class OutputLines(long? from = null)
 {
     /// <summary>The rest of a longer line is only counted.</summary>
     public const int MaxLineBytes = 1 << 20;
@@ -14,7 +15,8 @@ internal sealed class OutputLines
     private string _prefix = "";
     private long _lineUnixMs;
     private long _cutBytes;
-    private long? _next;
+    private long? _next = from;
+    private bool _hasBegun;
     private bool _isDropping;
     private bool _awaitsLineEnd;
 
@@ -48,19 +50,19 @@ internal sealed class OutputLines
             // The launcher ends the line before the next process starts, unless its disk is full. So only a bare line end is skipped.
             _awaitsLineEnd = true;
         }
-        return new(output.Data.WrittenMemory, output.Times, isCaughtUp) { Warning = warning };
+        return new(output.Data.WrittenMemory, output.Times, isCaughtUp) { Warning = warning, Next = chunk.Next - _line.WrittenCount - _cutBytes };
     }
 
     private string MarkGaps(LogChunk chunk, Output output)
     {
         var warning = "";
         var skipped = chunk.Next - chunk.Data.Length - _next;
-        if (_next is null)
+        if (!_hasBegun)
         {
-            _prefix = chunk.AfterRemoved ? OutputMarks.Removed : "";
-            _skipsLine = chunk.InsideLine;
+            _prefix = chunk.AfterRemoved && _next is null ? OutputMarks.Removed : "";
+            (_skipsLine, _hasBegun) = (chunk.InsideLine, true);
         }
-        else if (skipped > 0)
+        if (skipped > 0)
         {
             // The start of one line must not be joined to the end of another.
             if (HasLine)

@@ -174,10 +174,11 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     public IReadOnlyList<ResourceUse> ReadUsage() => UsageReader.Read(_board.Current);
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<OutputChunk> ReadLogAsync(string id, int tailLines, bool follow, [EnumeratorCancellation] CancellationToken cancellationToken, long sinceUnixMs = 0)
+    public async IAsyncEnumerable<OutputChunk> ReadLogAsync(
+        string id, int tailLines, bool follow, [EnumeratorCancellation] CancellationToken cancellationToken, long sinceUnixMs = 0, long? from = null)
     {
-        var call = new LogCall { Id = id, Offset = -1, TailLines = tailLines, SinceUnixMs = sinceUnixMs };
-        var lines = new OutputLines();
+        var call = new LogCall { Id = id, Offset = from ?? -1, TailLines = tailLines, SinceUnixMs = sinceUnixMs };
+        var lines = new OutputLines(from);
         for (long? end = null, firstEnd = null; _launcher.IsNeeded;)
         {
             var chunk = await TryReadLogAsync(call, follow, cancellationToken);

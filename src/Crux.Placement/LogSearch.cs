@@ -41,7 +41,7 @@ public static class LogSearch
         await foreach (var chunk in chunks.WithCancellation(cancellationToken))
         {
             if (chunk.Warning.Length > 0)
-                yield return chunk with { Data = default, LineUnixMs = [] };
+                yield return chunk with { Data = default, LineUnixMs = [], Next = null };
             var rest = chunk.Data;
             for (var number = 0; !rest.IsEmpty; number++)
             {
@@ -56,6 +56,7 @@ public static class LogSearch
                 continue;
             while (found.Count > 0)
                 yield return TakeChunk(found);
+            yield return new(default, [], IsCaughtUp: true) { Next = chunk.Next };
             tailLines = int.MaxValue;
         }
     }

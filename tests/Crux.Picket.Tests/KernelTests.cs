@@ -71,7 +71,7 @@ public sealed class KernelTests
 
         await lab.RunAsync(Sleeper("forker"));
         var cgroups = new InstanceFolder(lab.FolderOf("forker")).ReadState().Cgroups;
-        Assert.True(cgroups.Any(path => Cgroup.TryWrite($"{path}/pids.max", "4")));
+        Assert.Contains(cgroups, path => Cgroup.TryWrite($"{path}/pids.max", "4"));
         await lab.ShellAsync("forker", "for i in 1 2 3 4 5; do sleep 1 & done");
 
         (string Id, string Actions)[] expected = [("parent", "OomKill!"), ("ended", "OomKill!"), ("forker", "ForkRefused!"), ("busy", "Throttled!")];

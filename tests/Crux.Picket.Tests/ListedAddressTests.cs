@@ -1,3 +1,4 @@
+using System.Net;
 using Crux.Machines.Registry;
 using Crux.Picket.Discovery;
 
@@ -14,7 +15,7 @@ public sealed class ListedAddressTests
         InstanceId = "a",
         Group = "lab",
         Instance = InstanceName.Parse("web1_0"),
-        Address = NetAddress.Parse(Address),
+        Address = NetAddress.From(IPEndPoint.Parse(Address)),
         NodeName = "n2",
         KeyHash = default,
         Status = ServiceStatus.Serving,

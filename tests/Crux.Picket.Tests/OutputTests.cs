@@ -64,6 +64,16 @@ public sealed class OutputTests : IDisposable
     }
 
     [Fact]
+    public void Another_reading_goes_on_with_the_line_that_was_unfinished()
+    {
+        Write("one\ntw");
+        var next = _lines.Take(_log.Read(_call), isLast: false, isCaughtUp: true).Next;
+        Write("o\n");
+        var resumed = new OutputLines(next).Take(_log.Read(new() { Offset = next!.Value }), isLast: false, isCaughtUp: true);
+        Assert.Equal("two\n", Encoding.UTF8.GetString(resumed.Data.Span));
+    }
+
+    [Fact]
     public void Rotation_is_marked_for_a_slow_reader_and_for_a_new_one()
     {
         Write("start");

@@ -22,8 +22,10 @@ internal static class NodeLogs
             matching.RemoveAll(status => request.HasIndex && status.Index != request.Index);
             foreach (var status in matching.OrderBy(status => status.Index).ThenBy(status => status.StartedUnixMs))
             {
-                if (seen is null ? request.IncludeStopped || status.Phase != InstancePhase.Stopped : !seen.Contains(status.Id))
-                    yield return ReadAsync(node, status, seen is null ? request.TailLines : int.MaxValue, request, CancellationToken.None);
+                var isWanted = request.IncludeStopped || status.Phase != InstancePhase.Stopped || request.Resume.ContainsKey(status.Id);
+                var tailLines = seen is null && request.Resume.Count == 0 ? request.TailLines : int.MaxValue;
+                if (seen is null ? isWanted : !seen.Contains(status.Id))
+                    yield return ReadAsync(node, status, tailLines, request, CancellationToken.None);
             }
             if (!request.Follow)
                 yield break;
@@ -34,14 +36,17 @@ internal static class NodeLogs
     private static async IAsyncEnumerable<LogPart> ReadAsync(NodeContext node, InstanceStatus status, int tailLines, LogRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var isSearch = request.Grep.Length > 0;
-        var chunks = node.Get<IPicket>().ReadLogAsync(status.Id, isSearch ? int.MaxValue : tailLines, request.Follow, cancellationToken, request.SinceUnixMs);
+        long? position = request.Resume.TryGetValue(status.Id, out var known) ? known : null;
+        var chunks = node.Get<IPicket>().ReadLogAsync(
+            status.Id, isSearch ? int.MaxValue : tailLines, request.Follow, cancellationToken, request.SinceUnixMs, position);
         await foreach (var chunk in isSearch ? LogSearch.FilterAsync(chunks, request.Grep, tailLines, cancellationToken) : chunks)
         {
             if (chunk.Warning.Length > 0)
                 yield return new LogPart { Warning = $"{ServiceNames.ApiOf(status.Instance)}.{status.Index} on {node.Facts.Name}: {chunk.Warning}" };
-            if (chunk.Data.IsEmpty)
+            // A follower needs a position for every instance, also for one that has sent no line.
+            if (chunk.Data.IsEmpty && !(request.Follow && chunk.Next is not null && chunk.Next != position))
                 continue;
-            yield return new LogPart
+            var part = new LogPart
             {
                 Id = status.Id,
                 Index = status.Index,
@@ -49,6 +54,9 @@ internal static class NodeLogs
                 Output = ByteString.CopyFrom(chunk.Data.Span),
                 LineUnixMs = { chunk.LineUnixMs },
             };
+            if (request.Follow && chunk.Next is { } next)
+                position = part.Next = next;
+            yield return part;
         }
     }
 }

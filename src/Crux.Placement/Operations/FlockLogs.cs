@@ -23,6 +23,8 @@ internal sealed class FlockLogs(NodeContext node, LogConnections connections, Lo
     /// <summary>The nodes that are followed. Completing a node's task ends that.</summary>
     private readonly ConcurrentDictionary<NodeId, TaskCompletionSource> _open = [];
 
+    private readonly ConcurrentDictionary<NodeId, LogPositions> _positions = [];
+
     public IAsyncEnumerable<LogPart> ReadAsync(CancellationToken cancellationToken) =>
         LogMerge.ReadAsync(SourcesAsync(CancellationToken.None), request.Follow ? LogMerge.All : MaxReadAtOnce, cancellationToken);
 
@@ -53,7 +55,7 @@ internal sealed class FlockLogs(NodeContext node, LogConnections connections, Lo
         {
             _keys.Seek(batch);
             foreach (var instance in batch)
-                yield return ReadNodeAsync(instance, CancellationToken.None);
+                yield return ReadNodeAsync(instance, request, CancellationToken.None);
         }
     }
 
@@ -69,6 +71,7 @@ internal sealed class FlockLogs(NodeContext node, LogConnections connections, Lo
                 yield return Warning(warning);
             foreach (var id in step.Close)
             {
+                _positions.TryRemove(id, out _);
                 if (_open.TryRemove(id, out var closed))
                     closed.SetResult();
             }
@@ -99,18 +102,24 @@ internal sealed class FlockLogs(NodeContext node, LogConnections connections, Lo
         return state;
     }
 
-    private IAsyncEnumerable<LogPart> ReadNodeAsync(InstanceState instance, CancellationToken cancellationToken) =>
+    private IAsyncEnumerable<LogPart> ReadNodeAsync(InstanceState instance, LogRequest asked, CancellationToken cancellationToken) =>
         FollowedNodes.NodeOf(instance) == node.Facts.Id
-            ? NodeLogs.ReadAsync(node, request, cancellationToken)
-            : new PeerLogs(node.View, _keys, connections).ReadAsync(instance, request, cancellationToken);
+            ? NodeLogs.ReadAsync(node, asked, cancellationToken)
+            : new PeerLogs(node.View, _keys, connections).ReadAsync(instance, asked, cancellationToken);
 
     private async IAsyncEnumerable<LogPart> FollowNodeAsync(
         InstanceState instance, TaskCompletionSource closed, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         try
         {
-            await foreach (var part in LogMerge.UntilAsync(ReadNodeAsync(instance, CancellationToken.None), closed.Task, cancellationToken))
-                yield return part;
+            var positions = _positions.GetOrAdd(FollowedNodes.NodeOf(instance), _ => new());
+            var parts = ReadNodeAsync(instance, positions.Resume(request), CancellationToken.None);
+            await foreach (var part in LogMerge.UntilAsync(parts, closed.Task, cancellationToken))
+            {
+                positions.Note(part);
+                if (!part.Output.IsEmpty || part.Warning.Length > 0)
+                    yield return part;
+            }
         }
         finally
         {

@@ -62,7 +62,7 @@ internal sealed class HollowPicket(NodeContext node) : INodeSystem, IPicket
     public void Stage(IReadOnlyList<(string Instance, Staging Staging)> stages) => _stages.Apply(stages);
 
     public IAsyncEnumerable<OutputChunk> ReadLogAsync(
-        string id, int tailLines, bool follow, CancellationToken cancellationToken, long sinceUnixMs = 0)
+        string id, int tailLines, bool follow, CancellationToken cancellationToken, long sinceUnixMs = 0, long? from = null)
     {
         var started = _tracked.Current.Select(it => it.Status).Where(status => status.Id == id);
         return started.Select(it => new OutputChunk(Encoding.UTF8.GetBytes($"{id} has started\n"), [it.StartedUnixMs], IsCaughtUp: true))
