@@ -134,7 +134,7 @@ public sealed class ProcessTests
         await lab.RunAsync(Once("loud", "yes 123456789 | head -n 2000000; echo last"), InstancePhase.Exited);
         Assert.InRange(new DirectoryInfo(lab.FolderOf("loud")).GetFiles("log.*").Sum(file => file.Length), OutputLog.SegmentBytes, 2 * OutputLog.SegmentBytes);
         Assert.Equal("123456789\nlast\n", await lab.LogAsync("loud", 2));
-        Assert.Equal(20_000_005 - (3 * OutputLog.SegmentBytes), (await lab.LogAsync("loud")).Length);
+        Assert.Equal(20_000_005 - (3 * OutputLog.SegmentBytes) + OutputMarks.Removed.Length, (await lab.LogAsync("loud")).Length);
     }
 
     [Fact]

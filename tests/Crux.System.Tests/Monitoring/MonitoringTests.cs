@@ -144,6 +144,7 @@ public sealed class MonitoringTests
             "count(up{job='services', crux_service='clock1'}) == 2",
             "count(crux_instance_cpu_time_seconds_total{crux_service='galumph2'} > 0.05 < 100) == 2",
             "crux_instance_memory_limit_bytes{crux_service='clock1'} == 64 * 1024 * 1024",
+            "crux_instance_refused_forks_total == 0 and crux_instance_cpu_throttled_time_seconds_total == 0",
             "rpc_server_call_duration_seconds_bucket{rpc_method='crux.placement.v1.Placements/Apply', le='0.005'}",
             "rpc_server_call_duration_seconds_count{rpc_method='crux.placement.v1.Placements/Restart'} == 1",
             "ALERTS{alertname='CruxServiceDown', crux_service='leaky1'}",
