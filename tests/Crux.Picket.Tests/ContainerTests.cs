@@ -1,5 +1,6 @@
 using Crux.Node.Systems;
 using Crux.Picket.Containers;
+using Crux.Picket.Launching;
 using Crux.Picket.Linux;
 using Crux.Picket.Tests.Lab;
 using Crux.System.Tests.Lab;
@@ -38,6 +39,9 @@ public sealed class ContainerTests
         await foreach (var _ in lab.Picket.ExecAsync("a", ["sh", "-c", "sleep 777 & echo $! >/var/db/pid; echo; wait"], AsyncEnumerable.Empty<ReadOnlyMemory<byte>>(), Cancel).Take(1))
             Assert.Equal("", await lab.ShellAsync("a", "test -e /proc/$(cat /var/db/pid)/cwd"));
         await UntilAsync(async () => await lab.ShellAsync("a", "test -e /proc/$(cat /var/db/pid)/cwd") == "!1", "the abandoned command to end");
+        // A stop also reaches a container that is suspended.
+        const int SigStop = 19;
+        new Cgroup([.. new InstanceFolder(lab.FolderOf("a")).ReadState().Cgroups]).Members().ForEach(member => Libc.Kill(member, SigStop));
         Assert.Equal("exit code 7", (await lab.StopAsync("a")).LastExit);
         await UntilAsync(async () => !await lab.StoresAsync("hunter2"), "the environment to be removed");
 
