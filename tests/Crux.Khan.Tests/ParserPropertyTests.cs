@@ -11,6 +11,9 @@ public sealed class ParserPropertyTests
           env A = "${manifest.a:b} ${secret.c}"
           update canary 1 for 2m, 25%, all
           deadline 5m
+          watch 30s
+          disk 10GiB
+          restart unhealthy for 30s
           follow
         }
         """;

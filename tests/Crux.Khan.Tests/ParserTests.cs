@@ -39,6 +39,18 @@ public sealed class ParserTests
     }
 
     [Fact]
+    public void The_two_restart_lines_stand_together_and_each_only_once()
+    {
+        var program = One("run a1 {\nrestart on-failure\nrestart unhealthy for 30s\ndisk 10GiB\nwatch 0s\n}").Program;
+        Assert.Equal((RestartRule.OnFailure, TimeSpan.FromSeconds(30)), (program.Restart, program.RestartUnhealthyAfter));
+        Assert.Equal((10L << 30, TimeSpan.Zero), (program.DiskBytes, program.Update.Watch));
+
+        var twice = KhanList.Read("run a1 {\nrestart unhealthy for 1s\nrestart unhealthy for 2s\n}");
+        Assert.Equal("The block already has 'restart unhealthy'.", Assert.Single(twice.Errors).Message);
+        Assert.Contains("restart unhealthy for 30s", $"{Assert.Single(KhanList.Read("run a1 { restart unhealthy 30s }").Errors)}");
+    }
+
+    [Fact]
     public void Every_supported_form_is_read()
     {
         var list = KhanList.Read(Everything);

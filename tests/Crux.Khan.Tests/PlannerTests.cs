@@ -89,7 +89,8 @@ public sealed class PlannerTests
 
         Assert.Equal(SlotsOf(count: 12).Take(8), SlotsOf(count: 8));
 
-        IEnumerable<Slot> SlotsOf(int count) => Planner.Plan(Input($"run z1 x7 where cores < 12 {{ cpu 3 }}\nrun a1 x{count} {rules}", Nodes(20), before))
+        IEnumerable<Slot> SlotsOf(int count) =>
+            Planner.Plan(Input($"run z1 x7 where cores < 12 {{ cpu 3 }}\nrun a1 x{count} {rules}", Nodes(20), before))
             .Single(plan => plan.Service.Name == "a1").Slots;
     }
 

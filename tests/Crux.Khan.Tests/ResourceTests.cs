@@ -43,6 +43,8 @@ public sealed class ResourceTests
     [InlineData("retry 3", "file \"etc\" from \"b\"", "conflicts")]
     [InlineData("retry 3", "port http = 8080", "already uses port 8080")]
     [InlineData("retry 3", "restart always", "A job has no")]
+    [InlineData("retry 3", "watch 5s", "A job has no")]
+    [InlineData("retry 3", "disk 10", "is not a size")]
     [InlineData("sighup", "KILL", "Expected a signal")]
     [InlineData("127.0.0.1", "10.0.0.1", "can't be the address")]
     public void A_mistake_gives_one_message(string right, string wrong, string message) =>

@@ -22,9 +22,11 @@ internal static class DayRows
         yield return Ratio(
             $"one changed line: the leader's CPU, {against}", large.OneLine.LeaderCpu * 1e3, small.OneLine.LeaderCpu * 1e3, "ms", OneLineAim);
         yield return Ratio(
-            $"one changed line: bytes on the leader's link, {against}", large.OneLine.SentBytes / 1e3, small.OneLine.SentBytes / 1e3, "kB", OneLineAim);
+            $"one changed line: bytes on the leader's link, {against}",
+            large.OneLine.SentBytes / 1e3, small.OneLine.SentBytes / 1e3, "kB", OneLineAim);
         yield return Ratio(
-            $"one changed line: bytes of the messages to nodes, {against}", large.OneLine.MessageBytes, small.OneLine.MessageBytes, "B", OneLineAim);
+            $"one changed line: bytes of the messages to nodes, {against}",
+            large.OneLine.MessageBytes, small.OneLine.MessageBytes, "B", OneLineAim);
         yield return OfLimit($"leader killed, until the next one plans, {size}", large.Failover.TotalSeconds, FailoverAim.TotalSeconds, "s");
         yield return OfLimit($"the leader's CPU at rest, {size}", large.Rest.LeaderCpu / large.Rest.Seconds, RestAim, "cores");
         yield return Ratio(

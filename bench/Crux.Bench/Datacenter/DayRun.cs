@@ -101,20 +101,23 @@ internal sealed class DayRun : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _site.DisposeAsync();
 
-    public static string Describe(Usage usage) => Invariant(
-        $"{usage.Seconds:0.0} s; CPU of the leader {usage.LeaderCpu:0.0} s, of the store {usage.StoreCpu:0.0} s, of the hollow nodes {usage.HollowCpu:0.0} s");
+    public static string Describe(Usage usage) =>
+        Invariant($"{usage.Seconds:0.0} s; CPU of the leader {usage.LeaderCpu:0.0} s, ")
+        + Invariant($"of the store {usage.StoreCpu:0.0} s, of the hollow nodes {usage.HollowCpu:0.0} s");
 
     private async Task WatchAsync(string part, Func<Task<Usage>> run) => Note(part, await Watch.DuringAsync(part, run));
 
     private Usage Note(string part, Usage usage)
     {
-        Console.WriteLine(Invariant($"    {Nodes:N0} nodes, {part}: {Describe(usage)}; {usage.Plans:N0} plans, {usage.SentBytes / 1e6:0.0} MB sent"));
+        Console.WriteLine(
+            Invariant($"    {Nodes:N0} nodes, {part}: {Describe(usage)}; {usage.Plans:N0} plans, {usage.SentBytes / 1e6:0.0} MB sent"));
         return Parts[part] = usage;
     }
 
     private void NotePeak()
     {
-        var line = File.ReadLines($"/proc/{_site.Real.Leader.Process.Pid}/status").Single(line => line.StartsWith("VmHWM:", StringComparison.Ordinal));
+        var line = File.ReadLines($"/proc/{_site.Real.Leader.Process.Pid}/status")
+            .Single(line => line.StartsWith("VmHWM:", StringComparison.Ordinal));
         var kilobytes = long.Parse(line.Split((char[])[' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture);
         LeaderPeakBytes = Math.Max(LeaderPeakBytes, kilobytes * 1_024);
     }

@@ -59,7 +59,7 @@ internal sealed record ListFile(string Path, string Name, string Text)
         var errors = new List<KhanError>();
         var published = List.Services.Where(service => service.Program is { IsInstalled: false, Image: null or "" }).ToList();
         var applied = published.Exists(service => service.Instance is null)
-            ? (await client.GetListsAsync(Name, cancellationToken)).FirstOrDefault()
+            ? await RevertedBuilds.FindListAsync(client, Name, cancellationToken)
             : null;
         foreach (var service in published)
         {

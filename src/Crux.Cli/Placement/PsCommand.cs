@@ -8,7 +8,7 @@ internal static class PsCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var service = new Argument<string?>("NAME") { Description = "Only this service, or one of its instances: web1, web1.0", Arity = ArgumentArity.ZeroOrOne };
+        var service = new Argument<string?>("NAME") { Description = "Only this service or instance", Arity = ArgumentArity.ZeroOrOne };
         var node = new Option<string?>("--node") { Description = "Only this node", HelpName = "NAME" };
         var all = new Option<bool>("--all", "-a") { Description = "Also the instances that were stopped recently" };
         var instances = new Option<bool>("--instances", "-i")

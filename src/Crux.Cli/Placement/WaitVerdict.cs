@@ -45,7 +45,8 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
         if (open.Find(job => job.Job.Record.Runs is [{ Failure.Length: > 0 }, ..]) is { } failed)
             return verdict with { Problem = JobCommands.FailureOf(failed.Name, failed.Job.Record.Runs[0]) };
         // One crash is forgiven, since the restart may cure it. So are more, while another node may.
-        if (instances.Find(it => !it.Outdated && !it.Movable && names.Contains(it.Name) && it is { State: InstanceStates.Failed } or { State: InstanceStates.Backoff, Status.Restarts: > 0 }) is { } crashed)
+        if (instances.Find(it => !it.Outdated && !it.Movable && names.Contains(it.Name)
+            && it is { State: InstanceStates.Failed } or { State: InstanceStates.Backoff, Status.Restarts: > 0 }) is { } crashed)
             return verdict with { Crashed = crashed, Problem = $"{PlacementText.Label(crashed)} on {crashed.Node} does not stay up: {crashed.Status.LastExit}. See 'crux logs {crashed.Name}'." };
         if (FindStray(state) is { } stray && state.Services.All(service => service.Unplaced == 0))
             return verdict with { MayPass = true, Problem = stray };

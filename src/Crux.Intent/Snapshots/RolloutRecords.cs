@@ -26,8 +26,9 @@ internal static class RolloutRecords
             .SelectMany(it => new[] { it.List, it.Artifact, it.Manifest }).Where(hash => hash.Length > 0);
 
         /// <summary>The builds that were reverted. A record of release 0.2.0 knows only of its present rollout.</summary>
-        public IEnumerable<string> RevertedBuilds =>
-            record.IsBackwards && record.Current.From != record.Current.To ? record.Reverted.Prepend(record.Current.To).Distinct() : record.Reverted;
+        public IEnumerable<string> RevertedBuilds => record.IsBackwards && record.Current.From != record.Current.To
+            ? record.Reverted.Prepend(record.Current.To).Distinct()
+            : record.Reverted;
 
         /// <summary>Call it before <see cref="RolloutRecord.Current"/> is replaced by a rollout to <paramref name="next"/>.</summary>
         public void CarryRevertedOver(string next)

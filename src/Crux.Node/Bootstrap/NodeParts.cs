@@ -75,7 +75,8 @@ internal sealed class NodeParts : IAsyncDisposable
         // What a crash kept from the record the flock's machine still remembers.
         foreach (var order in memory.Orders)
             _audit.Note(order);
-        Trust = new TrustDriver(memory.Store, memory.Rules, memory.Lineage, memory.Orders, identity.Signer, _desk, _channels, view, board, clock, loggers);
+        Trust = new TrustDriver(
+            memory.Store, memory.Rules, memory.Lineage, memory.Orders, identity.Signer, _desk, _channels, view, board, clock, loggers);
         _generations = new KeyGenerations(
             clock.Time, options.KeyPeriod, memory.Keys, book => KeepKeys(options, book), () => Reeve.Current.Steward == StewardPhase.Ready)
         {

@@ -80,7 +80,8 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
 
     private static bool IsWanted(Share offer, Assignment assignment, string filesDigest) => (offer.Duties?.FilesDigests.GetValueOrDefault(assignment.Digest) ?? filesDigest) == filesDigest;
 
-    private static (ListedService? Service, string Reason) Resolve(Assignment assignment, List<AppliedList> offered, Share offer, Signatures signatures)
+    private static (ListedService? Service, string Reason) Resolve(
+        Assignment assignment, List<AppliedList> offered, Share offer, Signatures signatures)
     {
         // A share repeats the documents of all that the node has yet to report, so only those that are used are verified.
         var matches =

@@ -77,6 +77,7 @@ internal sealed class UnhealthyWatch(RestartLimit ofFlock)
         _limit.Note(Period, now);
         ofFlock.Note(FlockPeriod, now);
         var reason = instance.Report!.Status.Reason.TrimEnd('.');
-        _last = ($"Proctor has restarted {service.Name}.{instance.Assignment.Index}, because it stayed {instance.State}: {reason}.", now + Memory);
+        _last = (
+            $"Proctor has restarted {service.Name}.{instance.Assignment.Index}, because it stayed {instance.State}: {reason}.", now + Memory);
     }
 }

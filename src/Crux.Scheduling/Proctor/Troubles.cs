@@ -23,7 +23,7 @@ internal static class Troubles
         state.Troubles.AddRange(troubles.Take(MaxListed));
         state.FurtherTroubles = nodes.Count + services.Count - state.Troubles.Count;
         if (horde.Length == 0 && LostNodeText.Of(situation, list: "") is { Length: > 0 } lost)
-            state.Troubles.Insert(0, new() { Kind = "node-lost", Text = lost, Advice = "If a node is gone for good, run 'crux node forget NODE'." });
+            state.Troubles.Insert(0, new() { Kind = "node-lost", Text = lost, Advice = "See 'crux hold' for the absent nodes." });
     }
 
     private static bool IsTroubled(ServiceOutcome outcome, Situation situation) => outcome.Job is null

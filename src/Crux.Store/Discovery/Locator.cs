@@ -26,7 +26,8 @@ internal sealed class Locator(InfoSession session)
     {
         var (view, turn) = (session.Peers.View, Interlocked.Increment(ref _turn) & int.MaxValue);
         bool IsOther(Member? member) => member is { Status: MemberStatus.Alive } && member.Id != view.Self;
-        Member? Pick(IEnumerable<Member?> members) => members.Where(IsOther).ToList() is { Count: > 0 } all ? all[((turn / 2) + _offset) % all.Count] : null;
+        Member? Pick(IEnumerable<Member?> members) =>
+            members.Where(IsOther).ToList() is { Count: > 0 } all ? all[((turn / 2) + _offset) % all.Count] : null;
 
         var keeper = Pick((session.Births.Roster?.Keepers ?? []).Select(session.Peers.Find));
         // The flock's voters keep their roster fresh. Any member may be the last one that has the birth record.

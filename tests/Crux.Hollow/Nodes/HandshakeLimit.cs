@@ -51,7 +51,8 @@ internal sealed class HandshakeLimit : INodeNetwork, IDisposable
         try
         {
             await ((Task)connecting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            while (connecting is { IsCompletedSuccessfully: true, Result: { SafeHandle.IsClosed: false } socket } && ReadSentBytes(socket) < HelloBytes)
+            while (connecting is { IsCompletedSuccessfully: true, Result: { SafeHandle.IsClosed: false } socket }
+                && ReadSentBytes(socket) < HelloBytes)
                 await Task.Delay(LookPeriod);
         }
         finally

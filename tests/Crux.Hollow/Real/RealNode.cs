@@ -39,7 +39,8 @@ internal static class RealNode
             clock,
             new BootReporter(loggers.CreateLogger(BootReporter.Category), events));
         core.Flock.Start();
-        parts = new NodeParts(core with { Members = view }, options, systems, KernelNetwork.Instance, boot.Report, events, levels, clock, loggers);
+        parts = new NodeParts(
+            core with { Members = view }, options, systems, KernelNetwork.Instance, boot.Report, events, levels, clock, loggers);
         var following = view.RunAsync();
         await boot.StartAsync(CancellationToken.None);
         await await Task.WhenAny(parts.WatchOverAsync(), following, PublishAsync(core.Flock, parts.Systems.Context, files));

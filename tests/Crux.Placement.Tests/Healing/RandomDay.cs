@@ -168,7 +168,8 @@ internal sealed class RandomDay
         var service = ServiceNames.ApiOf(status.Instance);
         // A broken build serves between its crashes, and a revert is right to stop it.
         var isBrokenBuild = service == "web1" && status.Instance != "web1_1";
-        var isReplaced = _flock.Running(service).Exists(it => it.Status != status && it.Status is { Phase: InstancePhase.Serving } && it.Status.Index == status.Index);
+        var isReplaced = _flock.Running(service)
+            .Exists(it => it.Status != status && it.Status is { Phase: InstancePhase.Serving } && it.Status.Index == status.Index);
         if (status.Phase == InstancePhase.Serving && !isBrokenBuild && !isReplaced)
             HealthyStopped.Add($"{_flock.Now} {status.Id} on {node.Name}");
     }

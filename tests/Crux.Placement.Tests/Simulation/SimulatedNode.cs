@@ -9,7 +9,10 @@ using Crux.Scheduling.Dean;
 namespace Crux.Placement.Tests.Simulation;
 
 /// <summary>The real dean's decisions, on a model of picket in which every change takes one step.</summary>
-/// <remarks>A program's name says what it does: crash, late (crashes 8 s after each start), quit, hang (never serves), sicken (fails its check once called), fail and freeze (its calls do), missing.</remarks>
+/// <remarks>
+/// A program's name says what it does: crash, late (crashes 8 s after each start), quit, hang (never serves),
+/// sicken (fails its check once called), fail and freeze (its calls do), missing.
+/// </remarks>
 internal sealed class SimulatedNode(int number)
 {
     private readonly SortedDictionary<string, (InstanceSpec Spec, InstanceStatus Status, Instant Lease)> _processes = new(StringComparer.Ordinal);
@@ -177,7 +180,8 @@ internal sealed class SimulatedNode(int number)
                 _ when program == "quit" => (InstancePhase.Exited, 0),
                 _ when program == "crash" => (spec.Job ? InstancePhase.Failed : InstancePhase.Backoff, 0),
                 _ when status.Pid == 0 => (InstancePhase.Starting, (number * 100_000) + ++_pids),
-                _ when FailsChecks.Contains(service) => (status.Phase == InstancePhase.Serving ? InstancePhase.Unhealthy : status.Phase, status.Pid),
+                _ when FailsChecks.Contains(service) =>
+                    (status.Phase == InstancePhase.Serving ? InstancePhase.Unhealthy : status.Phase, status.Pid),
                 _ when spec.Id == Sick || Frozen.Contains(status.Pid) => (InstancePhase.Unhealthy, status.Pid),
                 _ when program == "hang" => (InstancePhase.Starting, status.Pid),
                 _ when program == "sicken" && (isCalled || status.Phase == InstancePhase.Unhealthy) => (InstancePhase.Unhealthy, status.Pid),

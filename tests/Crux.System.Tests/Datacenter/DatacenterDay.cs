@@ -70,7 +70,8 @@ internal sealed class DatacenterDay(HollowSite site, SiteLists lists, Cancellati
         var rack = site.Layout.All.Where(node => site.Layout.RackOf(node) == SiteLists.SpareRack).ToList();
         site.Switch(rack, isOn: false);
         var remaining = Instances - (rack.Count * SiteLists.AgentsPerNode);
-        var replaced = await site.WhenAsync("the rack's instances serve elsewhere", it => it.On == _nodes - rack.Count && it.Serving == remaining);
+        var replaced = await site.WhenAsync(
+            "the rack's instances serve elsewhere", it => it.On == _nodes - rack.Count && it.Serving == remaining);
         Demand(replaced.Stops == before.Stops, "An instance outside the lost rack was stopped.");
         site.Switch(rack, isOn: true);
         await site.WhenAsync("the rack has its agents again", tally => tally.Connected == _nodes && tally.Serving >= Instances);

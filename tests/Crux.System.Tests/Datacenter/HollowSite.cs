@@ -142,7 +142,8 @@ internal sealed class HollowSite : IAsyncDisposable
 
     private void StartHollow()
     {
-        string[] flags = ["--site", Files.Folder, "--flock", "lab", "--bloc", "tests", "--flock-file", Real.All[0].FlockFile, .. _etcd?.Flags ?? []];
+        string[] flags =
+            ["--site", Files.Folder, "--flock", "lab", "--bloc", "tests", "--flock-file", Real.All[0].FlockFile, .. _etcd?.Flags ?? []];
         _hollow = [.. HollowHosts.Select(Start)];
 
         // The large ones stand for other machines, so they get only the CPU that the real nodes leave.
@@ -153,5 +154,6 @@ internal sealed class HollowSite : IAsyncDisposable
             HollowRuntime);
     }
 
-    private Task<Tally> WhenHollowReadyAsync() => WhenAsync("the hollow nodes have their keys", _ => _tallies.TrueForAll(file => file.Read() is not null));
+    private Task<Tally> WhenHollowReadyAsync() =>
+        WhenAsync("the hollow nodes have their keys", _ => _tallies.TrueForAll(file => file.Read() is not null));
 }

@@ -4,7 +4,8 @@ namespace Crux.System.Tests.Datacenter;
 /// <param name="SentBytes">On the leader's link, with all headers.</param>
 /// <param name="MessageBytes">See <see cref="Hollow.Site.Tally.ReceivedBytes"/>.</param>
 /// <param name="Plans">How many times proctor has planned a service.</param>
-internal sealed record Usage(double Seconds, double LeaderCpu, double StoreCpu, double HollowCpu, double SentBytes, double MessageBytes, double Plans)
+internal sealed record Usage(
+    double Seconds, double LeaderCpu, double StoreCpu, double HollowCpu, double SentBytes, double MessageBytes, double Plans)
 {
     public static Usage Of(HollowSite site) => new(
         Environment.TickCount64 / 1e3,

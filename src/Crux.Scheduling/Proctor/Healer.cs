@@ -1,10 +1,11 @@
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Scheduling.Changes;
+using Crux.Scheduling.Healing;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
 
-namespace Crux.Scheduling.Healing;
+namespace Crux.Scheduling.Proctor;
 
 /// <summary>Watches the health of all services. It keeps nothing for one that has no trouble, and a new proctor starts anew.</summary>
 internal sealed class Healer
