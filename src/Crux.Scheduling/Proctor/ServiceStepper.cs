@@ -5,7 +5,6 @@ using Crux.Khan.Model;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Envoys;
-using Crux.Scheduling.Healing;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Jobs;
 using Crux.Scheduling.Nodes;

@@ -165,7 +165,7 @@ public sealed class MonitoringTests
     {
         var keys = dashboard.Page.Keyboard;
         await dashboard.Page.GoToAsync(await dashboard.LinkAsync());
-        await dashboard.ShowsAsync("Nodes 3 all reachable.*leaky1 has 0 of 1 instance ready. See crux why leaky1.*rack-node3 node3.*Raft leader up");
+        await dashboard.ShowsAsync("Nodes 3 all reachable.*leaky1 has 0 of 1 serving: leaky1.0 on node.*See crux why leaky1.*rack-node3 node3.*Raft leader up");
         await keys.PressAsync("2");
         await dashboard.ShowsAsync(@"clock1 healthy 2 of 2 clock1_1 shop [\d.]+%");
         await dashboard.ChooseAsync("clock1");
