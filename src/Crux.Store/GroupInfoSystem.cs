@@ -85,6 +85,10 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
     }
 
     /// <inheritdoc/>
+    public Task<IReadOnlyList<Finding>> AskOthersAsync(CancellationToken cancellationToken) =>
+        KeeperInquiry.RunAsync(this, _context.Orders, cancellationToken);
+
+    /// <inheritdoc/>
     public void AddServices(IServiceCollection services) => services.AddSingleton(this).AddGrpc()
         .AddServiceOptions<InfoPeerService>(options => options.MaxReceiveMessageSize = MaxMessageBytes);
 

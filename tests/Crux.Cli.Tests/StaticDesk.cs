@@ -84,6 +84,10 @@ internal sealed class StaticDesk : IOrderDesk, IDisposable
 
     public Task<FlockStanding> LookAsync(CancellationToken cancellationToken) => Task.FromResult(Standing);
 
+    public bool AnswersPings { get; set; } = true;
+
+    public Task<bool> PingAsync(NetAddress address, CancellationToken cancellationToken) => Task.FromResult(AnswersPings);
+
     public Task<ProbeResult> ProbeAsync(NetAddress address, CancellationToken cancellationToken) => Task.FromResult(Probe);
 
     public Task<IReadOnlyList<LineReport>> TestLinesAsync(NetAddress? member, CancellationToken cancellationToken) =>

@@ -30,6 +30,8 @@ internal sealed class HeldDesk(INodeSigner root) : IOrderDesk
 
     public Task<FlockStanding> LookAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 
+    public Task<bool> PingAsync(NetAddress address, CancellationToken cancellationToken) => throw new NotSupportedException();
+
     public Task<ProbeResult> ProbeAsync(NetAddress address, CancellationToken cancellationToken) => throw new NotSupportedException();
 
     public Task<IReadOnlyList<LineReport>> TestLinesAsync(NetAddress? member, CancellationToken cancellationToken) => throw new NotSupportedException();

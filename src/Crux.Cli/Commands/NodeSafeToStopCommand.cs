@@ -34,11 +34,17 @@ internal static class NodeSafeToStopCommand
         var members = (await node.Operator.ListMembersAsync(new ListMembersRequest(), call)).Members;
         var status = await node.Operator.GetStatusAsync(new GetStatusRequest(), call);
         var target = members.FirstOrDefault(member => NodeId.Read(member.NodeId.Span) == id);
-        var voters = status.Voters.Select(name => new Seat(name, members.FirstOrDefault(member => member.Name == name)));
+        // A node of release 0.2.0 gives only the names.
+        var voters = status.VoterDetails.Count > 0
+            ? status.VoterDetails.Select(voter => new Seat(voter.Name, members.FirstOrDefault(member => member.NodeId == voter.NodeId)))
+            : status.Voters.Select(name => new Seat(name, members.FirstOrDefault(member => member.Name == name)));
         string?[] verdicts = status.LeaderFenced && status.Voters.Count > 0
             ? await Task.WhenAll(
-                JudgeAsync(node, "voters", [.. voters], target, call),
-                JudgeKeepersAsync(node, members, target, call))
+                status.Voters.Count < status.VotersWanted
+                    ? Task.FromResult<string?>($"The flock has only {status.Voters.Count} of its {status.VotersWanted} voters: wait until it has all.")
+                    : JudgeAsync(node, "voters", [.. voters], target, call),
+                // A flock that is not sealed has no store.
+                status.SealedAs.IsEmpty ? Task.FromResult<string?>(null) : JudgeKeepersAsync(node, members, target, call))
             : ["No leader is elected, so the voters are not known. See 'crux doctor'."];
         var answer = new SafeToStopJson(target?.Name ?? word, Array.TrueForAll(verdicts, verdict => verdict is null), [.. verdicts.OfType<string>()]);
         run.Answer(() => answer, terminal =>
@@ -61,8 +67,7 @@ internal static class NodeSafeToStopCommand
         {
             return null;
         }
-        // A flock that is not sealed has no store.
-        if (store.Etcd.Length > 0 || (store.Keepers.Count == 0 && store.Store.IsEmpty))
+        if (store.Etcd.Length > 0)
             return null;
         if (store.Problem.Length > 0)
             return $"Group info is unavailable, so its keepers are not known: {store.Problem}";
@@ -74,7 +79,7 @@ internal static class NodeSafeToStopCommand
     // The view lists a machine for some seconds after it lost power, so each of the others is probed now.
     private static async Task<string?> JudgeAsync(NodeConnection node, string what, List<Seat> quorum, MemberInfo? target, CallOptions call)
     {
-        if (target is null || !quorum.Exists(it => it.Member == target))
+        if (target is null)
             return null;
         var others = quorum.FindAll(it => it.Member != target);
         var answers = await Task.WhenAll(others.Select(async it =>
@@ -84,8 +89,10 @@ internal static class NodeSafeToStopCommand
         var left = answers.Count(answered => answered) - unhealthy.Count;
         var needed = (quorum.Count / 2) + 1;
         var silent = others.Where((_, index) => !answers[index]).Select(it => it.Name).ToList();
-        return left >= needed ? null
-            : $"Without {target.Name}, {left} of {quorum.Count} {what} would be left, and a majority is {needed}. {Explain(silent, unhealthy)}";
+        if (left < needed && others.Count < quorum.Count)
+            return $"Without {target.Name}, {left} of {quorum.Count} {what} would be left, and a majority is {needed}. {Explain(silent, unhealthy)}";
+        // Any member may be the one that is about to replace a missing one.
+        return silent.Count == 0 ? null : $"Not all of the {quorum.Count} {what} are there. {Explain(silent, [])}";
     }
 
     private static string Explain(List<string> silent, List<Seat> unhealthy)

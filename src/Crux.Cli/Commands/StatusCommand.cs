@@ -29,7 +29,7 @@ internal static class StatusCommand
 
     private static async Task<int> ShowAsync(CommandRun run, NodeConnection node, CancellationToken cancellationToken)
     {
-        var status = await node.Operator.GetStatusAsync(new GetStatusRequest(), node.Within(cancellationToken));
+        var status = await node.Operator.GetStatusAsync(new GetStatusRequest { AskOthers = true }, node.Within(cancellationToken));
         run.Answer(() => ToJson(status), terminal => Write(status, terminal));
         foreach (var warning in status.Warnings)
             run.Warn(warning);

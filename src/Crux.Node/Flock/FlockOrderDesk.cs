@@ -55,6 +55,8 @@ internal sealed class FlockOrderDesk(FlockDriver flock, IMembership members) : I
         };
     }).WaitAsync(cancellationToken);
 
+    public Task<bool> PingAsync(NetAddress address, CancellationToken cancellationToken) => FlockProbe.PingAsync(flock, address, cancellationToken);
+
     public async Task<ProbeResult> ProbeAsync(NetAddress address, CancellationToken cancellationToken) =>
         OtherNetwork.Forbid(OtherNetworks, address) && !await flock.AskAsync((machine, _, _) => machine.Reaches(address)).WaitAsync(cancellationToken)
             ? new(ProbeOutcome.NoWay, ProbeOutcome.NoWay, null)

@@ -32,6 +32,17 @@ internal static class FlockProbe
         return new ProbeResult(udp, tcp, answer?.Stranger) { NamesAnother = answer?.NamesAnother == true };
     }
 
+    /// <summary>Whether one of a few hellos is answered.</summary>
+    public static async Task<bool> PingAsync(FlockDriver flock, NetAddress address, CancellationToken cancellationToken)
+    {
+        for (var round = 0; round < ProbeResult.Hellos; round++)
+        {
+            if (await HelloAsync(flock, address, isAlone: true, cancellationToken) is (ProbeOutcome.Answer, _))
+                return true;
+        }
+        return false;
+    }
+
     private static async Task<(ProbeOutcome Outcome, ProbeAnswer? Answer)> HelloAsync(
         FlockDriver flock, NetAddress address, bool isAlone, CancellationToken cancellationToken)
     {

@@ -22,6 +22,9 @@ public interface INodeSystem
     /// <summary>What <c>crux status</c> should warn about now. Each sentence names the next command to run.</summary>
     IEnumerable<string> Warnings => [];
 
+    /// <summary>The problems that only other nodes can tell of, within 2.5 seconds. Both <c>crux status</c> and <c>crux doctor</c> show them.</summary>
+    Task<IReadOnlyList<Finding>> AskOthersAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<Finding>>([]);
+
     /// <summary>Its findings for <c>crux doctor</c>, within three seconds.</summary>
     Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<Finding>>([]);
 

@@ -56,6 +56,9 @@ internal sealed class RunningSystems : IStatusWarnings, IAsyncDisposable
     public async Task<IEnumerable<Finding>> ExamineAsync(CancellationToken cancellationToken) =>
         (await Task.WhenAll(_context.Systems.Select(system => system.ExamineAsync(cancellationToken)))).SelectMany(findings => findings);
 
+    public async Task<IEnumerable<Finding>> AskOthersAsync(CancellationToken cancellationToken) =>
+        (await Task.WhenAll(_context.Systems.Select(system => system.AskOthersAsync(cancellationToken)))).SelectMany(findings => findings);
+
     public async Task StopAsync()
     {
         await _stopping.CancelAsync();

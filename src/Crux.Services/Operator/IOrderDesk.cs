@@ -20,6 +20,10 @@ public interface IOrderDesk
     /// <exception cref="InvalidOperationException">The node stops or is too busy; the message says which.</exception>
     Task<ProbeResult> ProbeAsync(NetAddress address, CancellationToken cancellationToken);
 
+    /// <summary>Whether a node of this flock answers at an address now. It changes nothing, and a no takes 1.5 seconds at most.</summary>
+    /// <exception cref="InvalidOperationException">The node stops or is too busy; the message says which.</exception>
+    Task<bool> PingAsync(NetAddress address, CancellationToken cancellationToken);
+
     /// <summary>Measures the loss to a member and back; without one, to some that this node watches. Takes half a second, and two at most.</summary>
     /// <exception cref="InvalidOperationException">The node stops or is too busy; the message says which.</exception>
     Task<IReadOnlyList<LineReport>> TestLinesAsync(NetAddress? member, CancellationToken cancellationToken);

@@ -6,6 +6,9 @@ public interface IStatusWarnings
     /// <summary>The warnings that hold now.</summary>
     IEnumerable<string> Warnings { get; }
 
+    /// <summary>What those parts learn by asking other nodes, for both <c>crux status</c> and <c>crux doctor</c>.</summary>
+    Task<IEnumerable<Finding>> AskOthersAsync(CancellationToken cancellationToken);
+
     /// <summary>The findings of those parts for <c>crux doctor</c>.</summary>
     Task<IEnumerable<Finding>> ExamineAsync(CancellationToken cancellationToken);
 }

@@ -11,6 +11,8 @@ internal sealed class NoOrderDesk : IOrderDesk
 
     public Task<FlockStanding> LookAsync(CancellationToken cancellationToken) => Task.FromResult(FlockStanding.None);
 
+    public Task<bool> PingAsync(NetAddress address, CancellationToken cancellationToken) => Task.FromException<bool>(Nobody());
+
     public Task<ProbeResult> ProbeAsync(NetAddress address, CancellationToken cancellationToken) => Task.FromException<ProbeResult>(Nobody());
 
     public Task<IReadOnlyList<LineReport>> TestLinesAsync(NetAddress? member, CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<LineReport>>([]);

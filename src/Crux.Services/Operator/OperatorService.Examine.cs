@@ -23,6 +23,7 @@ internal sealed partial class OperatorService
         var lines = isMember ? orders.TestLinesAsync(null, context.CancellationToken) : Task.FromResult<IReadOnlyList<LineReport>>([]);
         var paths = isMember && calls is not null ? calls.TestSomeAsync(view, context.CancellationToken) : Task.FromResult<IEnumerable<Finding?>>([]);
         var ofSystems = isMember && systems is not null ? systems.ExamineAsync(context.CancellationToken) : Task.FromResult<IEnumerable<Finding>>([]);
+        var ofOthers = isMember ? FlockInquiry.RunAsync(standing, view, orders, systems, context) : Task.FromResult<IEnumerable<Finding>>([]);
         var slow = await AtDesk(Task.WhenAll(WhyUnservedAsync(unserving, view.Size, context), isMember ? heldUp.FindAsync(held, view, context.CancellationToken) : Task.FromResult<Finding?>(null)));
         var ofLines = isMember ? LossyLines.OfSelf(await AtDesk(lines), standing, view).ToList() : [];
         return Tell(
@@ -42,6 +43,7 @@ internal sealed partial class OperatorService
             StrayDatagrams.OfAnybody(ofLate, standing, view),
             .. ofLines.Where(finding => !finding.IsTrouble),
             .. await ofSystems,
+            .. await ofOthers,
         ]);
     }
 

@@ -92,6 +92,8 @@ internal sealed partial class OperatorService(
             reply.Warnings.Add($"{unturned} See 'crux doctor'.");
         reply.Warnings.Add(chronicle.Shared.Find().TakeLast(1).Select(shared => $"{shared.Finding.What} See 'crux doctor'."));
         reply.Warnings.Add(systems?.Warnings ?? []);
+        if (request.AskOthers && outside is null)
+            reply.Warnings.Add((await FlockInquiry.RunAsync(standing, view, orders, systems, context)).Select(it => $"{it.What} {it.Remedy}"));
         return reply;
     }
 

@@ -43,6 +43,8 @@ internal static class StandingShape
         if (reply.LeaderFenced && standing.Election is { } election && election.Lineage.High == view.Token.Lineage)
         {
             reply.Voters.Add(election.Voters.Select(voter => view.Find(voter.Id)?.Name ?? voter.Name).Order(StringComparer.Ordinal));
+            reply.VoterDetails.Add(Voters(standing));
+            reply.VotersWanted = (uint)election.VotersWanted;
             if (view.Leader == view.Self)
                 reply.LeaseLeft = Duration.FromTimeSpan(TimeSpan.FromTicks(Math.Max(0, (election.LeaseUntil - standing.ReadAt).Ticks)));
         }

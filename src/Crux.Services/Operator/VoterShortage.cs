@@ -42,14 +42,30 @@ internal static class VoterShortage
     /// <summary>The voters that are missing while a leader is still elected; null if there are none.</summary>
     public static Finding? OfDeadVoters(FlockStanding standing)
     {
-        if (standing.Election is not { UnledSince: null, IsBorn: true } election || election.VotersHere == election.Voters.Length)
+        if (standing.Election is not { UnledSince: null, IsBorn: true } election)
             return null;
+        if (election.VotersHere == election.Voters.Length)
+            return OfVacancy(election);
         var missing = election.Voters.Where(voter => voter.Presence != VoterPresence.Here).ToList();
         var spare = election.VotersHere - (election.Voters.Length / 2) - 1;
         return new("voter-missing", true,
             $"{missing.Count} of {election.Voters.Length} voters {(missing.Count == 1 ? "is" : "are")} gone ({Names(missing)}): {(spare > 0 ? $"the quorum survives the loss of {spare} more" : "the loss of another ends the quorum")}.",
             "A spare member replaces a missing voter within seconds. If there is none, bring the voter back or add a node. Before you stop a node, run 'crux node safe-to-stop NODE'.");
     }
+
+    /// <summary>Voters that the view still lists, and that did not answer just now.</summary>
+    public static Finding OfSilent(List<VoterReport> silent, ElectionReport election) => new(
+        "voter-missing",
+        true,
+        $"{silent.Count} of {election.Voters.Length} voters {(silent.Count == 1 ? "does" : "do")} not answer ({Names(silent)}).",
+        $"Stop no other node until that is over. See 'crux doctor {silent[0].Address}'.");
+
+    // The leader removes a lost voter first, and adds another afterwards.
+    private static Finding? OfVacancy(ElectionReport election) => election.Voters.Length >= election.VotersWanted ? null : new(
+        "voter-missing",
+        true,
+        $"The flock has only {election.Voters.Length} of its {election.VotersWanted} voters.",
+        "The leader adds a member within seconds. Stop no node until then. See 'crux leader'.");
 
     private static string Names(List<VoterReport> voters) =>
         string.Join(", ", voters.Select(voter => $"{voter.Name} at {voter.Address}{(voter.Presence is VoterPresence.Unreachable or VoterPresence.Revoked ? $", {voter.Presence.ToString().ToLowerInvariant()}" : "")}"));

@@ -15,6 +15,8 @@ internal sealed class HollowOrders(FlockAuthority authority) : IOrderDesk
 
     public Task<FlockStanding> LookAsync(CancellationToken cancellationToken) => _standing;
 
+    public Task<bool> PingAsync(NetAddress address, CancellationToken cancellationToken) => Task.FromResult(true);
+
     public Task<ProbeResult> ProbeAsync(NetAddress address, CancellationToken cancellationToken) => throw new NotSupportedException();
 
     public Task<IReadOnlyList<LineReport>> TestLinesAsync(NetAddress? member, CancellationToken cancellationToken) =>

@@ -65,6 +65,7 @@ internal sealed class ElectionDesk
     {
         UnledSince = _election.Memory.IsBorn ? _watch.UnledSince : null,
         ReluctantUntil = _election.ReluctantUntil,
+        VotersWanted = Roll.Wanted,
     };
 
     /// <summary>Until when this node may act as the one leader.</summary>

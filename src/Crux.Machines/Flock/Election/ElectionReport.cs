@@ -17,6 +17,9 @@ public sealed record ElectionReport(Id128 Lineage, bool IsBorn, ulong Term, ulon
     /// <summary>Until when this node lets the other voters stand first, because it stepped down; past where it never did.</summary>
     public Instant ReluctantUntil { get; init; }
 
+    /// <summary>How many voters the members in this node's view should have.</summary>
+    public int VotersWanted { get; init; }
+
     /// <summary>The voters that are here.</summary>
     public int VotersHere
     {
