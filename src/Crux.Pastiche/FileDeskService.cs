@@ -142,8 +142,7 @@ internal sealed class FileDeskService(PasticheParts node) : FileDesk.FileDeskBas
         PutReply Progress() => new() { SizeBytes = node.Store.Find(sum)?.SizeBytes ?? 0, Holders = { replication?.Holders.Select(holder => holder.Name) ?? [node.Store.NodeName] } };
         await WithProgressAsync(node.Intake.ReplicateAsync(sum, marks, started => replication = started, cancellation), replies, Progress, cancellation);
         var last = Progress();
-        if (last.Holders.Count < Math.Min(PasticheLimits.Copies, node.Network.View.Current.Size))
-            last.Warning = $"The file has only {last.Holders.Count} of its copies, because other members are unreachable or run an older fulcrum. The flock makes the rest when it can. See 'crux members'.";
+        last.Warning = node.Promise.Judge(last.Holders.Count) ?? "";
         await replies.WriteAsync(last, cancellation);
     }
 

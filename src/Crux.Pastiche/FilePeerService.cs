@@ -60,6 +60,9 @@ internal sealed class FilePeerService(PasticheParts parts) : FilePeer.FilePeerBa
     public override Task<FileListing> Locate(ListFilesRequest request, ServerCallContext context) =>
         Task.FromResult(parts.Lookup.ReadTable([.. request.Checksums.Select(PasticheFault.Parse)]));
 
+    public override async Task<AuditReply> Audit(AuditRequest request, ServerCallContext context) =>
+        new(await parts.Audit.AnswerAsync(context.CancellationToken)) { RepairWarning = parts.Repair.Warning ?? "" };
+
     // A node accepts reports before it knows that it leads: the reporter ends the call when it follows another leader.
     public override async Task<ReportReply> Report(IAsyncStreamReader<Inventory> requestStream, ServerCallContext context)
     {

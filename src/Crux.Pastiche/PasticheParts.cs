@@ -1,4 +1,5 @@
 using Crux.Node.Systems;
+using Crux.Pastiche.Audit;
 using Crux.Pastiche.Cache;
 using Crux.Pastiche.Holders;
 using Crux.Pastiche.Swarm;
@@ -31,8 +32,11 @@ internal sealed class PasticheParts : IDisposable
         Fetcher = new Fetcher(new SwarmContext(Store, Space, _client, Tracker, Lookup, Network, BadSenders, Reporter), Verifier, Offered, stopping);
         Server = new PieceServer(Store, Verifier, Fetcher, Network, new RateLimit(settings.BytesPerSecond, time));
         Reader = new FileReader(Store, Verifier, Fetcher);
-        Intake = new FileIntake(Store, Space, Fetcher, Lookup, Network, context.Systems.OfType<IGroupInfo>().FirstOrDefault());
+        Intake = new FileIntake(Store, Space, Fetcher, Lookup, Network, Inventory, context.Systems.OfType<IGroupInfo>().FirstOrDefault());
         Relay = new TaskRelay(new LocalTasks(Store, Verifier, Fetcher, evictor, options.CollectionGrace, time), Network, options.FanOut);
+        Promise = new CopyPromise(context);
+        Audit = new FileAudit(Retention, Table, Lookup, Network, Promise);
+        Repair = new RepairDriver(Table, Fetcher, Network, Reporter, options.RepairDelay);
     }
 
     public FileRetention Retention { get; } = new();
@@ -68,6 +72,12 @@ internal sealed class PasticheParts : IDisposable
     public FileIntake Intake { get; }
 
     public TaskRelay Relay { get; }
+
+    public CopyPromise Promise { get; }
+
+    public FileAudit Audit { get; }
+
+    public RepairDriver Repair { get; }
 
     public void Dispose()
     {

@@ -51,4 +51,7 @@ internal sealed partial class PasticheReporter(ILogger logger)
 
     [LoggerMessage(EventId = 6222, Level = LogLevel.Warning, Message = "The S3 certificate {Path} can't be used, so the previous one stays: {Reason}")]
     public partial void CertificateKept(string path, string reason);
+
+    [LoggerMessage(EventId = 6223, Level = LogLevel.Warning, Message = "An object of the bucket {Bucket} was stored as {Checksum}. {Warning}")]
+    public partial void S3FewCopies(string bucket, string checksum, string warning);
 }

@@ -1,6 +1,8 @@
 using Crux.Node.Systems;
+using Crux.Pastiche.Audit;
 using Crux.Pastiche.Swarm;
 using Crux.Pastiche.Transfers;
+using Crux.Services.Operator;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,7 +14,7 @@ namespace Crux.Pastiche;
 public sealed class PasticheSystem : INodeSystem, IPastiche, IDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
-    private readonly RepairDriver _repair;
+    private readonly NodeContext _context;
     private readonly MaintenanceDriver _maintenance;
 
     /// <summary>Makes the system. It touches no disk and no network before it is used or run.</summary>
@@ -20,7 +22,7 @@ public sealed class PasticheSystem : INodeSystem, IPastiche, IDisposable
     {
         options ??= new PasticheOptions();
         Parts = new PasticheParts(context, options, _stopping.Token);
-        _repair = new RepairDriver(Parts.Table, Parts.Fetcher, Parts.Network, Parts.Reporter, options.RepairDelay);
+        _context = context;
         _maintenance = new MaintenanceDriver(Parts, options, context);
     }
 
@@ -31,7 +33,7 @@ public sealed class PasticheSystem : INodeSystem, IPastiche, IDisposable
     public FileRetention Retention => Parts.Retention;
 
     /// <inheritdoc/>
-    public IEnumerable<string> Warnings => new[] { _repair.Warning, Parts.Space.Warning }.OfType<string>().Concat(Parts.BadSenders.Warnings);
+    public IEnumerable<string> Warnings => new[] { Parts.Repair.Warning, Parts.Space.Warning }.OfType<string>().Concat(Parts.BadSenders.Warnings);
 
     internal PasticheParts Parts { get; }
 
@@ -58,6 +60,14 @@ public sealed class PasticheSystem : INodeSystem, IPastiche, IDisposable
     public Task<FileListing> ListAsync(IReadOnlyCollection<Checksum> only, CancellationToken cancellationToken) => Parts.Lookup.ListAsync(only, cancellationToken);
 
     /// <inheritdoc/>
+    public Task<IReadOnlyList<Finding>> ExamineAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<Finding>>(
+        Parts.Repair.Warning is { } warning ? [.. AuditFindings.Of(new AuditReply { RepairWarning = warning })] : []);
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyList<Finding>> AskOthersAsync(CancellationToken cancellationToken) =>
+        AuditClient.AskAsync(_context, Parts, cancellationToken);
+
+    /// <inheritdoc/>
     public void AddServices(IServiceCollection services) => services.AddSingleton(new FileDeskService(Parts)).AddSingleton(new FilePeerService(Parts));
 
     /// <inheritdoc/>
@@ -74,7 +84,7 @@ public sealed class PasticheSystem : INodeSystem, IPastiche, IDisposable
     public async Task RunAsync(CancellationToken stopping)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping, _stopping.Token);
-        Task[] loops = [Parts.Inventory.RunAsync(end.Token), _repair.RunAsync(end.Token), .. _maintenance.Start(end.Token)];
+        Task[] loops = [Parts.Inventory.RunAsync(end.Token), Parts.Repair.RunAsync(end.Token), Parts.Audit.RunAsync(end.Token), .. _maintenance.Start(end.Token)];
         var first = await Task.WhenAny(loops);
         await _stopping.CancelAsync();
         await Task.WhenAll([.. loops, Parts.Fetcher.DrainAsync()]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

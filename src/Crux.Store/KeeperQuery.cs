@@ -6,6 +6,10 @@ namespace Crux.Store;
 /// <summary>Lets other systems ask which nodes group info depends on.</summary>
 public static class KeeperQuery
 {
+    /// <summary>How many keepers this node last heard of; 0 without a store, or with etcd.</summary>
+    public static int CountKnown(NodeContext node) =>
+        node.Systems.OfType<GroupInfoSystem>().FirstOrDefault()?.Session?.Births.Roster?.Keepers.Count(keeper => !keeper.Learner) ?? 0;
+
     /// <summary>The keepers, as their leader sees them now.</summary>
     /// <exception cref="GroupInfoException">They have no leader.</exception>
     public static async Task<IReadOnlyList<KeeperStatus>> ListAsync(NodeContext node, CancellationToken cancellationToken) => node.Get<IGroupInfo>() is GroupInfoSystem system

@@ -59,5 +59,19 @@ internal sealed class HolderLookup(HolderTable table, InventoryDriver inventory,
         return listing;
     }
 
+    /// <summary>Those of the files that some live member holds; null if a member does not answer, or there are too many to ask.</summary>
+    public async Task<HashSet<Checksum>?> AskAllAsync(IReadOnlyCollection<Checksum> files, TimeSpan limit, CancellationToken cancellationToken)
+    {
+        var view = network.View.Current;
+        if (view.IsPartial || view.Size > MaxAsked + 1)
+            return null;
+        var request = RequestFor(files);
+        var answers = await Task.WhenAll(FileNetwork.LiveMembers(view).Select(async member => member.Id == view.Self
+            ? inventory.Describe(files)
+            : await network.TryCallAsync(FileNetwork.HolderOf(member), limit, (peer, options) => peer.HoldingsAsync(request, options), cancellationToken)));
+        return Array.Exists(answers, answer => answer is null) ? null
+            : [.. files.IntersectBy(answers.SelectMany(answer => answer!.Files).Select(file => file.Checksum), sum => sum.ToString())];
+    }
+
     private static ListFilesRequest RequestFor(IReadOnlyCollection<Checksum> only) => new() { Checksums = { only.Select(sum => sum.ToString()) } };
 }

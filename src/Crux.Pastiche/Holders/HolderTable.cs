@@ -85,6 +85,13 @@ internal sealed class HolderTable
             return [.. _files.Where(file => file.Value.Keys.Where(counts).Take(copies).Count() is > 0 and var held && held < copies).Select(file => Locate(file.Key, counts, copies))];
     }
 
+    /// <summary>How many holders each of the files has, counted up to <see cref="PasticheLimits.Copies"/>.</summary>
+    public Dictionary<Checksum, int> CountCopies(IEnumerable<Checksum> files, Func<NodeId, bool> counts)
+    {
+        lock (_gate)
+            return files.ToDictionary(sum => sum, sum => _files.GetValueOrDefault(sum.ToString())?.Keys.Where(counts).Take(PasticheLimits.Copies).Count() ?? 0);
+    }
+
     private FileLocation Locate(string sum, Func<NodeId, bool> counts, int named)
     {
         var holders = _files[sum].Where(pair => counts(pair.Key)).ToList();

@@ -16,6 +16,16 @@ internal sealed class InventoryDriver(FileStore store, HolderTable table, FileNe
     /// <summary>The least time between two reports, so that one serves a burst of changes.</summary>
     private static readonly TimeSpan ReportPause = TimeSpan.FromMilliseconds(100);
 
+    private readonly Lock _gate = new();
+    private TaskCompletionSource _hurried = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Lets the next report skip its turn. Call it for a new file, which the leader would otherwise take for lost.</summary>
+    public void Hurry()
+    {
+        lock (_gate)
+            _hurried.TrySetResult();
+    }
+
     public Inventory Describe(IReadOnlyCollection<Checksum> only) => new() { Node = network.Self, Files = { store.List(only) }, Offers = offers };
 
     public async Task RunAsync(CancellationToken stopping)
@@ -42,6 +52,8 @@ internal sealed class InventoryDriver(FileStore store, HolderTable table, FileNe
             }
             if (!isReplaced)
                 return;
+            lock (_gate)
+                _hurried = new(TaskCreationOptions.RunContinuationsAsynchronously);
         }
     }
 
@@ -54,7 +66,8 @@ internal sealed class InventoryDriver(FileStore store, HolderTable table, FileNe
             await ReportLocallyAsync(term);
             return;
         }
-        await Task.Delay(turn, network.Time, term);
+        await Task.WhenAny(Task.Delay(turn, network.Time, term), _hurried.Task);
+        term.ThrowIfCancellationRequested();
         for (var retry = FirstRetry; ; retry = TimeSpan.FromTicks(Math.Min(2 * retry.Ticks, LongestRetry.Ticks)))
         {
             var started = network.Time.GetTimestamp();

@@ -5,7 +5,8 @@ using Crux.Store;
 namespace Crux.Pastiche.Transfers;
 
 /// <summary>The two steps by which a file enters the flock: into this node's cache, and from there to further nodes.</summary>
-internal sealed class FileIntake(FileStore store, CacheSpace space, Fetcher fetcher, HolderLookup lookup, FileNetwork network, IGroupInfo? info)
+internal sealed class FileIntake(
+    FileStore store, CacheSpace space, Fetcher fetcher, HolderLookup lookup, FileNetwork network, InventoryDriver inventory, IGroupInfo? info)
 {
     public IncomingFile NewFile() => new(store, space);
 
@@ -16,11 +17,12 @@ internal sealed class FileIntake(FileStore store, CacheSpace space, Fetcher fetc
         await releasing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Returns when enough nodes have a file that this node holds.</summary>
+    /// <summary>Waits until enough nodes have a file that this node holds, and returns how many have it.</summary>
     /// <param name="started">Gets the replication, whose holders show the progress.</param>
     /// <exception cref="IOException">Too few nodes could store it.</exception>
-    public async Task ReplicateAsync(Checksum sum, FileMarks marks, Action<Replication>? started, CancellationToken cancellationToken)
+    public async Task<int> ReplicateAsync(Checksum sum, FileMarks marks, Action<Replication>? started, CancellationToken cancellationToken)
     {
+        inventory.Hurry();
         await store.MarkAsync(sum, marks);
         var replication = new Replication(sum, store.Find(sum)?.SizeBytes ?? 0, [network.Self], fetcher, network) { Marks = marks };
         started?.Invoke(replication);
@@ -29,5 +31,6 @@ internal sealed class FileIntake(FileStore store, CacheSpace space, Fetcher fetc
         if (known?.Files.SelectMany(file => file.Holders).Any(holder => holder.NodeId != network.Self.NodeId) == true)
             known = await lookup.ListAsync([sum], cancellationToken);
         await replication.RunAsync([.. known?.Files.SelectMany(file => file.Holders) ?? []], cancellationToken);
+        return replication.Holders.Count;
     }
 }

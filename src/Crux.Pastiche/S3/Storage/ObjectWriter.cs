@@ -11,6 +11,7 @@ namespace Crux.Pastiche.S3.Storage;
 internal sealed class ObjectWriter(ObjectIndex index, PasticheParts pastiche, IArtifactPublisher? publisher, string scratch) : IDisposable
 {
     private const int MaxNameBytes = 255;
+    private const string WarningHeader = "x-crux-warning";
 
     private readonly SemaphoreSlim _publishing = new(1);
 
@@ -35,9 +36,11 @@ internal sealed class ObjectWriter(ObjectIndex index, PasticheParts pastiche, IA
         var sum = Checksum.Parse(record.Checksum);
         try
         {
-            await pastiche.Intake.ReplicateAsync(sum, FileMarks.None, started: null, request.Aborted);
+            var copies = await pastiche.Intake.ReplicateAsync(sum, FileMarks.None, started: null, request.Aborted);
             record.ModifiedUnixSeconds = index.NowUnixSeconds;
             await index.ChangeAsync(request.Bucket, [record.Key], record, existing => Conditions.DemandForWrite(request.Headers, existing), request.Aborted);
+            if (pastiche.Promise.Judge(copies) is { } warning)
+                Warn(request, record, warning);
         }
         catch
         {
@@ -60,6 +63,20 @@ internal sealed class ObjectWriter(ObjectIndex index, PasticheParts pastiche, IA
 
     private static InstanceName? InstanceOf(ObjectRecord record) => MetadataOf(record, "crux-instance") is not { } text ? null
         : InstanceName.TryParse(text, out var instance, out var problem) ? instance : throw S3Exception.Invalid($"The metadata crux-instance is wrong: {problem}");
+
+    // S3 has no warnings, and few clients show a header. So the log has it too.
+    private void Warn(S3Request request, ObjectRecord record, string warning)
+    {
+        pastiche.Reporter.S3FewCopies(request.Bucket, record.Checksum, warning);
+        try
+        {
+            request.Response.Headers[WarningHeader] = warning;
+        }
+        catch (InvalidOperationException)
+        {
+            // A long copy or completion has sent its headers already, to keep the connection open.
+        }
+    }
 
     private async Task PublishAsync(S3Request request, ObjectRecord record, InstanceName instance, string contentPath)
     {
