@@ -33,6 +33,25 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    public async Task An_interrupted_download_ends_on_a_full_disk_because_it_has_its_space()
+    {
+        await using var flock = new FileFlock(TimeSpan.FromHours(1));
+        await flock.Nodes.StartAsync(2);
+        using var disk = new SmallDisk(flock.FolderOf(2));
+        var content = Content(1, 3 * PasticheLimits.PieceBytes);
+        var sum = await flock.SeedAsync(content, 1);
+        var partial = Path.Join(Directory.CreateDirectory(flock.On(2).Parts.Store.Layout.Partials).FullName, sum.Hex);
+        await File.WriteAllBytesAsync(partial, [.. content[..^PasticheLimits.PieceBytes], .. new byte[PasticheLimits.PieceBytes]], Cancel);
+        disk.Fill();
+
+        await flock.On(2).FetchAsync(sum, Cancel);
+
+        // There was no room for its piece table either.
+        Assert.True(await flock.On(2).Parts.Verifier.VerifyAsync(sum, Cancel));
+        Assert.Equal([1, 2], flock.HoldersOf(content));
+    }
+
+    [Fact]
     public async Task A_put_goes_to_another_node_where_the_best_one_is_full()
     {
         await using var flock = new FileFlock(TimeSpan.FromHours(1), racks: "aaab");

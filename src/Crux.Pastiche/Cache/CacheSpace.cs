@@ -49,7 +49,7 @@ internal sealed class CacheSpace(FileStore store, Evictor evictor, FileCacheOpti
         }
     }
 
-    /// <summary>Evicts what it can while the cache is over a limit, for example because other programs have filled the disk.</summary>
+    /// <summary>Evicts while the cache is over its quota, or if that restores the free space that other programs have taken.</summary>
     public async Task TrimAsync(CancellationToken cancellationToken)
     {
         await EvictAsync(need: null, [], cancellationToken);
@@ -69,16 +69,24 @@ internal sealed class CacheSpace(FileStore store, Evictor evictor, FileCacheOpti
         {
             if (isRepair && _repairFailedAt is { } failedAt && time.GetElapsedTime(failedAt) < RepairPause)
                 return false;
-            if (FindShortfall(need) is not null)
-                store.DeleteIdlePartials(TimeSpan.Zero);
             if (FindShortfall(need) is not { } shortfall)
                 return true;
-            var plan = await evictor.PlanAsync(store.All().Except(tried), shortfall.Bytes, surplusOnly: isRepair, cancellationToken);
-            if (need is not null && plan.Sum(it => it.File.SizeBytes) < shortfall.Bytes)
+            // Partial downloads go first, the oldest first. They don't count as files.
+            var partials = shortfall.IsOfCount ? [] : store.ListIdlePartials().OrderBy(file => file.LastWriteTimeUtc).ToList();
+            var partialBytes = partials.Sum(file => file.Length);
+            var plan = await PlanAsync(shortfall.Bytes - partialBytes, tried, isRepair, cancellationToken);
+            var goalBytes = shortfall.Bytes;
+            if (partialBytes + plan.Sum(it => it.File.SizeBytes) < goalBytes)
             {
                 _repairFailedAt = isRepair ? time.GetTimestamp() : _repairFailedAt;
-                return false;
+                // The disk would stay full, and whoever fills it would take what is freed. Only the quota is the cache's own business.
+                if (need is not null || shortfall.OverQuotaBytes <= 0)
+                    return false;
+                goalBytes = shortfall.OverQuotaBytes;
+                plan = EvictionPlan.Choose(plan, goalBytes - partialBytes);
             }
+            var leftBytes = goalBytes - plan.Sum(it => it.File.SizeBytes);
+            store.DeleteIdlePartials([.. partials.TakeWhile(file => (leftBytes -= file.Length) + file.Length > 0)]);
             tried.UnionWith(plan.Select(it => it.File));
             foreach (var candidate in plan)
                 await evictor.TryEvictAsync(candidate, cancellationToken);
@@ -90,26 +98,38 @@ internal sealed class CacheSpace(FileStore store, Evictor evictor, FileCacheOpti
         }
     }
 
+    private async Task<List<EvictionPlan.Candidate>> PlanAsync(long bytes, HashSet<CachedFile> tried, bool isRepair, CancellationToken cancellationToken) =>
+        bytes <= 0 ? [] : await evictor.PlanAsync(store.All().Except(tried), bytes, surplusOnly: isRepair, cancellationToken);
+
     private Shortfall? FindShortfall(Need? need) => store.Write(() =>
     {
-        const string Advice = "What is left is pinned, in use or needed as a copy. Delete files with 'crux files rm' or 'crux muster rm'";
+        const string Advice = "Eviction can't free enough: other files are pinned, in use or needed as a copy. Delete files with 'crux files rm' or 'crux muster rm'";
         var (reservedBytes, (count, usedBytes)) = (Interlocked.Read(ref _reservedBytes), store.Usage());
         var disk = new DriveInfo(Path.GetFullPath(Disk.MakeDirectory(store.Layout.Files)));
-        var diskRoom = disk.AvailableFreeSpace + (need?.AllocatedBytes ?? 0) - (options.MinFreeBytes ?? Math.Min(DefaultMinFreeBytes, disk.TotalSize / SmallDiskShare));
+        var minFreeBytes = options.MinFreeBytes ?? Math.Min(DefaultMinFreeBytes, disk.TotalSize / SmallDiskShare);
+        var diskRoom = need is { IsAllocated: true } ? long.MaxValue : disk.AvailableFreeSpace - minFreeBytes;
         var quotaRoom = options.QuotaBytes is { } quota ? quota - usedBytes - reservedBytes - store.ListIdlePartials().Sum(file => file.Length) : long.MaxValue;
         var room = Math.Min(diskRoom, quotaRoom);
         var missing = (need?.SizeBytes ?? 0) - room;
         if (missing <= 0)
-            return need is not null && count >= PasticheLimits.MaxFiles ? new Shortfall(1, $"Node {store.NodeName} holds {count:N0} files, which is the limit. {Advice}.") : null;
+            return need is not null && count >= PasticheLimits.MaxFiles
+                ? new Shortfall(1, $"Node {store.NodeName} holds {count:N0} files, which is the limit. {Advice}.") { IsOfCount = true }
+                : null;
         var amounts = need is null ? $"it is {Megabytes(missing)} over the limit" : $"the file needs {Megabytes(need.SizeBytes)}, and there is room for {Megabytes(room)}";
         return new Shortfall(missing, diskRoom < quotaRoom
             ? $"The disk of node {store.NodeName} is full: {amounts}. {Advice}, or free some space in {store.Layout.Root}."
-            : $"The cache of node {store.NodeName} has reached its quota of {options.Quota}: {amounts}. {Advice}, or raise --files-quota.");
+            : $"The cache of node {store.NodeName} has reached its quota of {options.Quota}: {amounts}. {Advice}, or raise --files-quota.")
+        { OverQuotaBytes = -quotaRoom };
     });
 
     /// <param name="IsRepair">A repair evicts only surplus copies, so that it never causes another repair.</param>
-    /// <param name="AllocatedBytes">What an interrupted download has taken of the disk already.</param>
-    public sealed record Need(long SizeBytes, bool IsRepair = false, long AllocatedBytes = 0);
+    /// <param name="IsAllocated">An interrupted download has its space on the disk already, however full that is now.</param>
+    public sealed record Need(long SizeBytes, bool IsRepair = false, bool IsAllocated = false);
 
-    private sealed record Shortfall(long Bytes, string Message);
+    private sealed record Shortfall(long Bytes, string Message)
+    {
+        public bool IsOfCount { get; init; }
+
+        public long OverQuotaBytes { get; init; }
+    }
 }

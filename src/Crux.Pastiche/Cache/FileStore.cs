@@ -79,7 +79,7 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
     /// <exception cref="DiskException">The disk refuses.</exception>
     public Task AddAsync(Checksum sum, PieceTable table, SafeFileHandle content, string path) => Disk.RunAsync(() => Write(() =>
     {
-        Posix.Flush(content, path);
+        FlushOrDelete(content, path);
         SaveTable(sum, table);
         Disk.MakeDirectory(layout.Files);
         using (Disk.TryOpen(layout.FileOf(sum)))
@@ -112,11 +112,18 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
         }
     }
 
-    /// <summary>A table is not flushed, since it can be made again. That of a file of one piece follows from the checksum.</summary>
+    /// <summary>A table is not flushed, and a full disk is no error, since it can be made again. That of a file of one piece follows from the checksum.</summary>
     public void SaveTable(Checksum sum, PieceTable table)
     {
-        if (table.Count > 1)
-            File.WriteAllBytes(Path.Join(Disk.MakeDirectory(layout.Tables), sum.Hex), table.Raw.Span);
+        try
+        {
+            if (table.Count > 1)
+                File.WriteAllBytes(Path.Join(Disk.MakeDirectory(layout.Tables), sum.Hex), table.Raw.Span);
+        }
+        catch (Exception problem) when (PasticheFault.IsOfDisk(problem))
+        {
+            Disk.TryDelete(layout.TableOf(sum));
+        }
     }
 
     /// <summary>Deletes a copy if <paramref name="mayDelete"/> agrees and nothing uses it meanwhile. Other nodes don't count the copy while that runs.</summary>
@@ -168,6 +175,16 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
             ListIdlePartials().FindAll(file => time.GetUtcNow() - file.LastWriteTimeUtc >= minAge).ForEach(file => Disk.TryDelete(file.FullName));
     }
 
+    /// <summary>Deletes those of the partial downloads that are still idle.</summary>
+    public void DeleteIdlePartials(IReadOnlyList<FileInfo> files)
+    {
+        using (Enter())
+        {
+            foreach (var file in ListIdlePartials().IntersectBy(files.Select(file => file.Name), file => file.Name))
+                Disk.TryDelete(file.FullName);
+        }
+    }
+
     /// <summary>Runs a write, and turns its failure into a <see cref="DiskException"/> that names this node.</summary>
     public T Write<T>(Func<T> write)
     {
@@ -187,6 +204,20 @@ internal sealed class FileStore(CacheLayout layout, string nodeName, FileRetenti
         write();
         return true;
     });
+
+    // After a failed flush, what reads back correctly may not be on the disk.
+    private static void FlushOrDelete(SafeFileHandle content, string path)
+    {
+        try
+        {
+            Posix.Flush(content, path);
+        }
+        catch (IOException)
+        {
+            Disk.TryDelete(path);
+            throw;
+        }
+    }
 
     private string? FindOwnReason(Checksum sum) =>
         _marks.GetValueOrDefault(sum).HasFlag(FileMarks.Pinned) ? "It is pinned; see 'crux files unpin'." : _leases.ContainsKey(sum) ? "It is being transferred; try again." : null;

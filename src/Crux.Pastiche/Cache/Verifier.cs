@@ -70,14 +70,7 @@ internal sealed class Verifier(FileStore store, CancellationToken stopping)
 
     private PieceTable Save(CachedFile file, PieceTable table)
     {
-        try
-        {
-            store.SaveTable(file.Sum, table);
-        }
-        catch (Exception problem) when (PasticheFault.IsOfDisk(problem))
-        {
-            // On a full disk the table is made again whenever it is needed.
-        }
+        store.SaveTable(file.Sum, table);
         return table;
     }
 }

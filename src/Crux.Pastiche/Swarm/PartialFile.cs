@@ -29,7 +29,7 @@ internal sealed class PartialFile(Checksum sum, PieceTable table, FileStore stor
     {
         _content = store.Write(() => new FileInfo(_path) is { Exists: true } earlier && earlier.Length == table.SizeBytes ? Disk.TryOpen(_path, FileAccess.ReadWrite) : null);
         var isResumed = _content is not null;
-        var need = new CacheSpace.Need(table.SizeBytes, isRepair, isResumed ? table.SizeBytes : 0);
+        var need = new CacheSpace.Need(table.SizeBytes, isRepair, IsAllocated: isResumed);
         _room = await space.ReserveAsync(need, () => RandomAccess.SetLength(_content ??= Disk.Create(_path, table.SizeBytes), table.SizeBytes), cancellationToken);
         if (isResumed)
             await Disk.RunAsync(() => FindPieces(cancellationToken));
@@ -68,7 +68,10 @@ internal sealed class PartialFile(Checksum sum, PieceTable table, FileStore stor
                 await changed.WaitAsync(cancellationToken);
             var bytes = buffer.Memory.Span[..table.LengthOf(piece)];
             if (!Disk.TryRead(_content!, bytes, PieceTable.OffsetOf(piece)))
+            {
+                Disk.TryDelete(_path);
                 throw new DiskException($"Node {store.NodeName} can't read back {_path}. Check its disk.");
+            }
             whole.AppendData(bytes);
         }
         return Checksum.FromHash(whole.GetHashAndReset()) == sum;

@@ -72,8 +72,7 @@ internal sealed class Fetcher(SwarmContext node, Verifier verifier, OfferedDirec
         }
         catch (DiskException problem)
         {
-            // After a failed flush, what reads back correctly may not be on the disk.
-            Disk.TryDelete(node.Store.Layout.PartialOf(sum));
+            // The pieces stay, for an attempt when there is room again.
             if (!request.IsRepair)
                 node.Reporter.NotStored(sum, problem.Message);
             throw;

@@ -99,18 +99,28 @@ public sealed class CacheTests
     }
 
     [Fact]
-    public async Task A_disk_that_others_fill_loses_what_may_go_and_warns_about_the_rest()
+    public async Task A_disk_that_others_fill_loses_files_only_if_that_frees_enough()
     {
         await using var flock = new FileFlock(TimeSpan.FromHours(1), configure: (_, options) => options.MinFree = "1MiB");
         await flock.Nodes.StartAsync(2);
         using var disk = new SmallDisk(flock.FolderOf(2));
         var (last, _) = (await flock.SeedAsync(Content(1), 2), await flock.SeedAsync(Content(2), 1, 2));
+        var partial = Path.Join(Directory.CreateDirectory(flock.On(2).Parts.Store.Layout.Partials).FullName, SumOf(Content(3)).Hex);
+        await File.WriteAllBytesAsync(partial, Content(3), Cancel);
         disk.Fill();
 
         await flock.On(2).Parts.Space.TrimAsync(Cancel);
+        await Assert.ThrowsAsync<Grpc.Core.RpcException>(() => flock.PutAsync(2, Content(4)));
 
-        Assert.Equal([last.Hex], flock.NamesOn(2));
+        Assert.Equal((2, true), (flock.NamesOn(2).Count(), File.Exists(partial)));
         Assert.StartsWith("The disk of node n2 is full", Assert.Single(flock.On(2).Warnings), StringComparison.Ordinal);
+
+        disk.Free();
+        disk.Fill(leftBytes: 600_000);
+        await flock.On(2).Parts.Space.TrimAsync(Cancel);
+
+        Assert.Equal((last.Hex, false), (Assert.Single(flock.NamesOn(2)), File.Exists(partial)));
+        Assert.Empty(flock.On(2).Warnings);
     }
 
     [Theory]
