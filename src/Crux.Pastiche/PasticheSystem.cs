@@ -1,7 +1,6 @@
 using Crux.Node.Systems;
 using Crux.Pastiche.Audit;
 using Crux.Pastiche.Swarm;
-using Crux.Pastiche.Transfers;
 using Crux.Services.Operator;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;

@@ -7,8 +7,8 @@ namespace Crux.Store;
 public static class KeeperQuery
 {
     /// <summary>How many keepers this node last heard of; 0 without a store, or with etcd.</summary>
-    public static int CountKnown(NodeContext node) =>
-        node.Systems.OfType<GroupInfoSystem>().FirstOrDefault()?.Session?.Births.Roster?.Keepers.Count(keeper => !keeper.Learner) ?? 0;
+    public static int CountKnown(IGroupInfo? info) =>
+        (info as GroupInfoSystem)?.Session?.Births.Roster?.Keepers.Count(keeper => !keeper.Learner) ?? 0;
 
     /// <summary>The keepers, as their leader sees them now.</summary>
     /// <exception cref="GroupInfoException">They have no leader.</exception>

@@ -47,7 +47,7 @@ public sealed class CopyTests
         var reply = await flock.PutAsync(1, Content(1));
 
         Assert.Equal([1, 2], flock.HoldersOf(Content(1)));
-        Assert.Contains("only 2 of its copies", reply.Warning, StringComparison.Ordinal);
+        Assert.Contains("only 2 of its 3 copies", reply.Warning, StringComparison.Ordinal);
     }
 
     [Fact]

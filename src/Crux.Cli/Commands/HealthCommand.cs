@@ -67,6 +67,7 @@ internal static class HealthCommand
     private static async Task<int> ShowAsync(
         CommandRun run, NodeConnection node, ShowHealthRequest request, string? text, string? by, bool isWatch, CancellationToken cancellationToken)
     {
+        await NodeNames.DemandUnambiguousAsync(node, [request.Node], cancellationToken);
         if (text is not null)
             request.Selector = Read(text);
         request.Level = by is null ? text is null && request.Node.Length == 0 ? HealthLevel.Service : HealthLevel.Place : HealthWords.LevelOf(by);

@@ -64,7 +64,7 @@ internal static class NodeCommand
     private static async Task<int> GiveAsync(
         CommandRun run, NodeConnection node, string name, OrderKind kind, string keyPath, string[] nodes, CancellationToken cancellationToken)
     {
-        var ids = await NodeNames.FindAsync(node, nodes, cancellationToken);
+        var ids = await (kind == OrderKind.Approve ? NodeNames.FindLiveAsync(node, nodes, cancellationToken) : NodeNames.FindAsync(node, nodes, cancellationToken));
         var keys = await node.Operator.GetKeysAsync(new GetKeysRequest(), node.Within(cancellationToken));
         if (kind == OrderKind.Approve)
             RefuseRevokedNames(nodes.Zip(ids), keys);

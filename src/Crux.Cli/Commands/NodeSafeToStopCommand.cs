@@ -29,14 +29,14 @@ internal static class NodeSafeToStopCommand
 
     private static async Task<int> AnswerAsync(CommandRun run, NodeConnection node, string word, CancellationToken cancellationToken)
     {
-        var id = (await NodeNames.FindAsync(node, [word], cancellationToken))[0];
+        var id = (await NodeNames.FindLiveAsync(node, [word], cancellationToken))[0];
         var call = node.Within(cancellationToken);
         var members = (await node.Operator.ListMembersAsync(new ListMembersRequest(), call)).Members;
         var status = await node.Operator.GetStatusAsync(new GetStatusRequest(), call);
         var target = members.FirstOrDefault(member => NodeId.Read(member.NodeId.Span) == id);
         // A node of release 0.2.0 gives only the names.
         var voters = status.VoterDetails.Count > 0
-            ? status.VoterDetails.Select(voter => new Seat(voter.Name, members.FirstOrDefault(member => member.NodeId == voter.NodeId)))
+            ? status.VoterDetails.Select(voter => SeatOf(voter, members))
             : status.Voters.Select(name => new Seat(name, members.FirstOrDefault(member => member.Name == name)));
         string?[] verdicts = status.LeaderFenced && status.Voters.Count > 0
             ? await Task.WhenAll(
@@ -55,6 +55,9 @@ internal static class NodeSafeToStopCommand
         });
         return answer.Safe ? ExitCode.Ok : ExitCode.No;
     }
+
+    private static Seat SeatOf(VoterInfo voter, IReadOnlyList<MemberInfo> members) =>
+        members.FirstOrDefault(it => it.NodeId == voter.NodeId) is { } member ? new(member.Name, member) : new(voter.Name, null);
 
     private static async Task<string?> JudgeKeepersAsync(NodeConnection node, IReadOnlyList<MemberInfo> members, MemberInfo? target, CallOptions call)
     {

@@ -19,8 +19,10 @@ internal static class NodeChoice
     {
         var members = await ListMembersAsync(run, node, withAttributes: false, cancellationToken);
         var names = set.Split(',', StringSplitOptions.TrimEntries).ToHashSet();
+        await NodeNames.DemandUnambiguousAsync(node, [.. names.Where(name => name != "all")], cancellationToken);
+        bool IsNamed(MemberInfo member) => names.Contains(member.Name) || names.Contains(IdOf(member).ToString());
         var chosen = names.SetEquals(["all"]) ? members
-            : names.IsSubsetOf(members.Select(member => member.Name)) ? members.FindAll(member => names.Contains(member.Name))
+            : names.IsSubsetOf(members.SelectMany(member => new[] { member.Name, IdOf(member).ToString() })) ? members.FindAll(IsNamed)
             : Evaluate(set, await ListMembersAsync(run, node, withAttributes: true, cancellationToken));
         return chosen.Count == 0
             ? throw new Failure(ExitCode.No, $"No node is in the set '{set}'. See 'crux members --attributes'.")

@@ -38,24 +38,39 @@ internal static class AssignCommand
     private static async Task<List<AssignedAttributes>> AssignAsync(HordeClient client, string[] nodes, string[][] pairs, string[]? removed)
     {
         var members = (await client.Node.Operator.ListMembersAsync(new(), client.Options)).Members;
-        var records = new List<HordeRecord>();
-        foreach (var id in (await NodeNames.FindAsync(client.Node, nodes, client.Options.CancellationToken)).Distinct().Select(id => id.ToString()))
+        List<HordeRecord> records = [], deletions = [];
+        foreach (var id in (await NodeNames.FindLiveAsync(client.Node, nodes, client.Options.CancellationToken)).Distinct().Select(id => id.ToString()))
         {
             records.Add(removed is not null && client.Book.Nodes.TryGetValue(id, out var stored) ? await client.EditAsync(stored) : new() { Node = new() { NodeId = id }, Delete = removed is null });
             var values = records[^1].Node.Values;
             // Only the first time, so that a node can't change them later.
-            if (removed is not null && !client.Book.Nodes.ContainsKey(id) && members.FirstOrDefault(it => Words.Hex(it.NodeId) == id) is { } member)
+            var member = client.Book.Nodes.ContainsKey(id) ? null : members.FirstOrDefault(it => Words.Hex(it.NodeId) == id);
+            if (removed is not null && member is not null)
                 values.Add(new[] { ("name", member.Name), ("rack", member.Rack) }.Where(it => it.Item2.Length > 0).ToDictionary());
+            foreach (var former in member is null ? [] : FindFormer(client, member, members))
+            {
+                deletions.Add(new() { Node = new() { NodeId = former.Record.Node.NodeId }, Delete = true });
+                foreach (var (key, value) in removed is null ? [] : (await client.EditAsync(former)).Node.Values.Where(it => it.Key != "rack"))
+                    values[key] = value;
+                client.Run.Warn($"{member!.Name} takes the place of the earlier node of that name, {former.Record.Node.NodeId}.");
+            }
             Array.ForEach(removed ?? [], key => values.Remove(key));
             Array.ForEach(pairs, pair => values[pair[0]] = pair[1]);
         }
         var guard = new StopGuard(client.Run, client.Node);
-        await guard.CheckAsync(new() { HordeRecords = { records.ConvertAll(HordeClient.Check) } }, client.Options.CancellationToken);
-        foreach (var record in records)
+        await guard.CheckAsync(new() { HordeRecords = { records.Concat(deletions).Select(HordeClient.Check) } }, client.Options.CancellationToken);
+        foreach (var record in records.Concat(deletions))
             await client.ChangeAsync(record);
         await guard.ConfirmAsync(client.Options.CancellationToken);
         return records.ConvertAll(record => record.Node);
     }
+
+    /// <summary>The records of nodes that had a member's name, and are gone.</summary>
+    private static List<HordeDocument> FindFormer(HordeClient client, Protos.MemberInfo member, IEnumerable<Protos.MemberInfo> members) =>
+    [
+        .. client.Book.Nodes.Values.Where(it => it.Record.Node.Values.GetValueOrDefault("name") == member.Name
+            && !members.Any(other => !other.Unreachable && Words.Hex(other.NodeId) == it.Record.Node.NodeId)),
+    ];
 
     private static void Show(CommandRun run, IEnumerable<AssignedAttributes> nodes)
     {

@@ -63,6 +63,7 @@ internal static class InfoKeeperCommands
         var before = await info.GetStatusAsync(new(), call);
         if (before.Etcd.Length > 0 || before.Problem.Length > 0)
             throw new Failure(ExitCode.Refused, before.Etcd.Length > 0 ? "Group info is in etcd, so there are no keepers." : before.Problem);
+        await ReplaceGoneAsync(node, before.Chosen, cancellationToken);
         var (chosen, write) = (isAuto ? [] : Choose(before, joining, removed), new Write { Key = InfoLimits.ChosenKeepersKey });
         if (!isAuto)
             write.Value = new Roster { Keepers = { chosen } }.ToByteString();
@@ -74,6 +75,17 @@ internal static class InfoKeeperCommands
         if (chosen.Count is 1 or 2 or 4 or 6)
             run.Warn(chosen.Count < 3 ? "With fewer than 3 keepers, the loss of one stops group info." : $"{chosen.Count} keepers tolerate no more failures than {chosen.Count - 1}.");
         return code;
+    }
+
+    // As the keepers' leader does, it takes a new node for the chosen one whose name it has.
+    private static async Task ReplaceGoneAsync(NodeConnection node, IEnumerable<Keeper> chosen, CancellationToken cancellationToken)
+    {
+        var members = (await node.Operator.ListMembersAsync(new(), node.Within(cancellationToken))).Members;
+        foreach (var keeper in chosen.Where(keeper => !members.Any(member => member.NodeId == keeper.Node)))
+        {
+            if (members.FirstOrDefault(member => member.Name == keeper.Name && !member.Unreachable) is { } successor)
+                (keeper.Node, keeper.Address) = (successor.NodeId, successor.Address);
+        }
     }
 
     private static List<Keeper> Choose(StoreStatus status, List<Keeper> joining, string[] removed)
@@ -89,7 +101,7 @@ internal static class InfoKeeperCommands
 
     private static async Task<List<Keeper>> FindMembersAsync(NodeConnection node, string[] words, CancellationToken cancellationToken)
     {
-        var ids = await NodeNames.FindAsync(node, words, cancellationToken);
+        var ids = await NodeNames.FindLiveAsync(node, words, cancellationToken);
         var members = (await node.Operator.ListMembersAsync(new(), node.Within(cancellationToken))).Members;
         return [.. ids.Select(id => members.FirstOrDefault(it => NodeId.Read(it.NodeId.Span) == id) is { } member
             ? new Keeper { Node = member.NodeId, Name = member.Name, Address = member.Address }

@@ -68,7 +68,7 @@ internal static class ChangeCommands
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
         {
             var name = client.Run.Parsed.GetValue(node)!;
-            var id = (await NodeNames.FindAsync(client.Node, [name], stop))[0];
+            var id = (await NodeNames.FindLiveAsync(client.Node, [name], stop))[0];
             var reply = await client.Calls.DrainAsync(new DrainRequest { NodeId = ByteString.CopyFrom(id.ToArray()), NodeName = name }, client.Options(stop));
             return await waiting.FinishAsync(
                 client, reply, $"{name} is draining, until 'crux node undrain {name}'.", waiting.IsAsked(client.Run), new StateRequest { Node = id.ToString() }, state => WaitVerdict.OfDrain(state, id), stop);
@@ -85,8 +85,14 @@ internal static class ChangeCommands
             var (run, name) = (client.Run, client.Run.Parsed.GetValue(node)!);
             // A drained node is often switched off, and then only its drain knows its name.
             var drains = (await client.GetStateAsync(new StateRequest { Node = name, OnlySummary = true }, stop)).Drains;
-            var id = drains.FirstOrDefault(drain => drain.Node == name)?.NodeId ?? ByteString.CopyFrom((await NodeNames.FindAsync(client.Node, [name], stop))[0].ToArray());
-            var reply = await client.Calls.DrainAsync(new DrainRequest { NodeId = id, Undo = true }, client.Options(stop));
+            await NodeNames.DemandUnambiguousAsync(client.Node, [name], stop);
+            // Several, while a new node has yet to take over the drain of its namesake.
+            var ids = drains.Where(drain => drain.Node == name).Select(drain => drain.NodeId).ToList();
+            if (ids.Count == 0)
+                ids.Add(ByteString.CopyFrom((await NodeNames.FindLiveAsync(client.Node, [name], stop))[0].ToArray()));
+            var reply = new IntentReply();
+            foreach (var id in ids)
+                reply.MergeFrom(await client.Calls.DrainAsync(new DrainRequest { NodeId = id, Undo = true }, client.Options(stop)));
             run.Answer(
                 () => new ChangeJson(reply.Changed, reply.Revision, Done: true, []),
                 screen => screen.Out.WriteLine(reply.Changed ? $"{name} takes instances again. 'crux rebalance' moves some to it." : $"{name} was not draining."));

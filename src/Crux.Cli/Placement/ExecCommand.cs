@@ -51,6 +51,7 @@ internal static class ExecCommand
 
     private static async Task<InstanceState> FindAsync(PlacementClient client, string name, string node, CancellationToken cancellationToken)
     {
+        await NodeNames.DemandUnambiguousAsync(client.Node, [node], cancellationToken);
         var (service, index) = LogsCommand.Split(name);
         var request = new StateRequest { Service = service, Node = node };
         if (index is not null)

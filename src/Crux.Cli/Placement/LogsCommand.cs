@@ -55,6 +55,7 @@ internal static class LogsCommand
     private static async Task<int> ShowAsync(PlacementClient client, LogRequest request, int? index, bool withTimes, CancellationToken cancellationToken)
     {
         var (run, name) = (client.Run, InstanceName.TryParse(request.Service, out var instance, out _) ? instance.Api : request.Service);
+        await NodeNames.DemandUnambiguousAsync(client.Node, [request.Node], cancellationToken);
         void Warn(string text) => Paragraph.Write(run.Terminal.Error, run.Terminal, new Cell("!", Tone.Warn), text);
         await foreach (var lines in MergedLogs.ReadAsync(client.Calls, request, Warn, cancellationToken))
         {

@@ -33,6 +33,7 @@ internal static class PsCommand
             var request = new StateRequest { Service = name, Node = parsed.GetValue(node) ?? "", IncludeStopped = parsed.GetValue(all) };
             if (index is not null)
                 request.Index = index.Value;
+            await NodeNames.DemandUnambiguousAsync(client.Node, [request.Node], stop);
             if (run.IsJson)
                 await PsJsonStream.WriteAsync(run.Terminal.Out, client.ReadStateAsync(request, stop));
             else

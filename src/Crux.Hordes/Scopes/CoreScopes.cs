@@ -24,6 +24,9 @@ internal static class CoreScopes
         {
             HordeCall.Keep(reply.Warnings, _ => !call.IsGuest);
             HordeCall.Keep(reply.Unread, _ => !call.IsGuest);
+            HordeCall.Keep(reply.VoterDetails, _ => !call.IsGuest);
+            if (call.IsGuest)
+                reply.AmbiguousNames.Clear();
         });
         AddRegistry(table);
 

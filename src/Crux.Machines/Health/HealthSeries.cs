@@ -26,6 +26,8 @@ internal sealed class HealthSeries(HealthSubject subject, string nodeName)
     /// <summary>How it stands, and since when.</summary>
     public HealthChange Last => _changes.Count > 0 ? _changes[^1] : default;
 
+    public long FirstAtUnixMs => _rolled?.FromUnixMs ?? (_changes.Count > 0 ? _changes[0].AtUnixMs : 0);
+
     /// <summary>Whether this record tells something new of it.</summary>
     public bool IsNews(HealthRecord record) => record.Kind switch
     {

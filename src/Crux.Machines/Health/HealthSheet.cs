@@ -8,7 +8,7 @@ internal sealed class HealthSheet(HealthQuestion question, string group)
     private readonly SortedDictionary<string, Sum> _sums = new(StringComparer.Ordinal);
     private readonly HealthMarks[] _pieces = new HealthMarks[question.Pieces];
 
-    /// <summary>One history more. They come ordered by service, then by node.</summary>
+    /// <summary>One history more. Of those of one place, the present one comes last.</summary>
     public void Add(HealthSeries series)
     {
         Array.Clear(_pieces);
@@ -71,7 +71,7 @@ internal sealed class HealthSheet(HealthQuestion question, string group)
                     : _draining > 0 ? HealthState.Draining
                     : _unknown > 0 ? HealthState.Unknown
                     : _expected > 0 ? HealthState.Down : HealthState.Left,
-                Reason = _count == 1 ? _last!.Last.Reason : "",
+                Reason = _count == 1 || isPlace ? _last!.Last.Reason : "",
                 Up = _up,
                 Expected = _expected,
                 Tally = _tally,

@@ -244,7 +244,7 @@ public sealed class HealthminderMachine(ulong edition, string group, HealthHisto
     public ImmutableArray<HealthLine> Report(HealthQuestion question)
     {
         var sheet = new HealthSheet(question, group);
-        foreach (var series in _series.Values.Where(question.Fits))
+        foreach (var series in FormerNodes.Merge(_series.Values, question))
             sheet.Add(series);
         return [.. sheet.Lines()];
     }

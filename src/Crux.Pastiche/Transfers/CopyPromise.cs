@@ -7,7 +7,9 @@ namespace Crux.Pastiche.Transfers;
 internal sealed class CopyPromise(NodeContext node)
 {
     /// <summary>A dead node leaves the view, so the voters and keepers show better how large the flock is meant to be.</summary>
-    public int Copies => Math.Min(PasticheLimits.Copies, Math.Max(Math.Max(View.Size, View.Voters.Length), KeeperQuery.CountKnown(node)));
+    public int Copies => Math.Min(PasticheLimits.Copies, Math.Max(Math.Max(View.Size, View.Voters.Length), KeeperQuery.CountKnown(Info)));
+
+    private IGroupInfo? Info => node.Systems.OfType<IGroupInfo>().FirstOrDefault();
 
     private GroupSnapshot View => node.View.Current;
 

@@ -16,6 +16,9 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
 {
     public IReadOnlyList<Absence> Absent { get; init; } = [];
 
+    /// <summary>New nodes that take over the drain of a gone namesake, until group info has that.</summary>
+    public IReadOnlySet<NodeId>? Draining { get; init; }
+
     public HealthBook Health { get; init; } = new();
 
     public Restraint Restraint { get; init; }
@@ -44,7 +47,7 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
         instances.DistinctBy(instance => instance.Assignment.Index).Select(instance => new Reservation(instance.Node, instance.Reserved));
 
     public List<PlanNode> PlanNodes() =>
-        [.. Book.Nodes.Values.Select(node => node.ForPlanner(Intent.Drains.ContainsKey(node.Id), Hordes.AttributesOf(node.Id)))];
+        [.. Book.Nodes.Values.Select(node => node.ForPlanner(IsDraining(node.Id), Hordes.AttributesOf(node.Id)))];
 
     /// <summary>A table in which what runs has reserved its resources, so that no service can push out another.</summary>
     public PlanningTable NewTable(IReadOnlyList<PlanNode> nodes)
@@ -104,6 +107,8 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
         var state = JobCalendar.Advance(service, Intent, NowUnixMs, JobCalendar.MayBegin(service, Restraint));
         return JobCalendar.CurrentOf(state.Record) is null;
     }
+
+    private bool IsDraining(NodeId node) => Intent.Drains.ContainsKey(node) || Draining?.Contains(node) == true;
 
     // A first start is no trouble. An instance on a node that is away may be dead, so one that is known to serve stays in its place.
     private static HashSet<int> ListBroken(IReadOnlyList<PlacedInstance> instances, ServiceHealth health)

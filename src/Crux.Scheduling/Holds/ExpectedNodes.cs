@@ -1,3 +1,4 @@
+using System.Text;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Scheduling.Nodes;
@@ -7,7 +8,8 @@ using Google.Protobuf;
 namespace Crux.Scheduling.Holds;
 
 /// <summary>
-/// Which nodes proctor expects, and which of them are absent. A node is expected from its first report until it is forgotten.
+/// Which nodes proctor expects, and which of them are absent. A node is expected from its first report until it is forgotten,
+/// or until a new node has taken its name.
 /// </summary>
 internal sealed class ExpectedNodes
 {
@@ -19,6 +21,7 @@ internal sealed class ExpectedNodes
     private static readonly TimeSpan MissingFor = TimeSpan.FromMinutes(1);
 
     private readonly SortedDictionary<NodeId, Absence> _absent = [];
+    private readonly HashSet<NodeId> _namesakes = [];
     private IntentSnapshot _intent = new();
     private bool _isChanged = true;
 
@@ -30,6 +33,12 @@ internal sealed class ExpectedNodes
 
     /// <summary>What group info has yet to take.</summary>
     public IReadOnlyList<InfoWrite> Writes { get; private set; } = [];
+
+    /// <summary>The moves of drains from gone nodes to their successors, which group info has yet to take.</summary>
+    public IReadOnlyList<InfoTransaction> DrainMoves { get; private set; } = [];
+
+    /// <summary>The successors that count as drained until then.</summary>
+    public IReadOnlySet<NodeId> Draining { get; private set; } = new HashSet<NodeId>();
 
     /// <summary>When <see cref="GiveUpOverdue"/> has something to do.</summary>
     public Instant Due => Awaited.Count == 0 ? Instant.Never : Awaited.Min(it => it.Since) + MissingFor;
@@ -79,15 +88,45 @@ internal sealed class ExpectedNodes
             _absent[id] = new Absence(id, new(stored) { Unheard = isUnheard }, now, WasStored: true);
         }
 
+        var successors = new Successors(book.Nodes, HadNamesake);
+        _namesakes.IntersectWith(book.Nodes.Keys);
+        _namesakes.UnionWith(successors.ListNamesakes());
+        // A node that is unheard since a restore may have had volumes that no binding names. Only an operator may give those up.
+        var replaced = _absent.Values.Where(it => !it.Record.Unheard && successors.Find(it.Node, it.Record.Name) is not null).ToList();
+        replaced.ForEach(it => _absent.Remove(it.Node));
+        MoveDrains(successors);
+
         Absent = Absent.SequenceEqual(_absent.Values) ? Absent : [.. _absent.Values];
         Awaited = [.. Absent.Where(it => it.Record is { GivenUp: false } and not { ListsKnown: true, Lists.Count: 0 } && !IsDrained(it))];
         Writes = intent.Lists.IsEmpty ? [] : [.. FindWrites(book)];
+        Writes = [.. Writes, .. replaced.Where(it => intent.Nodes.ContainsKey(it.Node)).Select(it => new InfoWrite(IntentKeys.Nodes + it.Node, null))];
 
         bool IsDrained(Absence absence) => intent.Drains.ContainsKey(absence.Node);
     }
 
-    private static ExpectedNode RecordOf(NodeRecord node) =>
-        new() { Version = Version, Name = node.Inventory.Name, Level = node.Report.Level };
+    private bool HadNamesake(NodeId node) => _namesakes.Contains(node) || Successors.HadNamesake(_intent, node);
+
+    private ExpectedNode RecordOf(NodeRecord node) =>
+        new() { Version = Version, Name = node.Inventory.Name, Level = node.Report.Level, HadNamesake = HadNamesake(node.Id) };
+
+    private void MoveDrains(Successors successors)
+    {
+        List<InfoTransaction> moves = [];
+        HashSet<NodeId> draining = [];
+        foreach (var (gone, name) in _intent.Drains)
+        {
+            if (successors.Find(gone, name) is not { } successor)
+                continue;
+            var key = IntentKeys.Drains + gone;
+            List<InfoWrite> writes = [new(key, null)];
+            // One that has work already got it under release 0.2.0, and an upgrade must not stop that.
+            if (!successor.Assigned.Any() && draining.Add(successor.Id))
+                writes.Add(new(IntentKeys.Drains + successor.Id, Encoding.UTF8.GetBytes(name)));
+            moves.Add(new([new(key, _intent.RevisionOf(key))], writes));
+        }
+        DrainMoves = moves;
+        Draining = draining;
+    }
 
     private IEnumerable<InfoWrite> FindWrites(NodeBook book)
     {

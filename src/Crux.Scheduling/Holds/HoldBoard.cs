@@ -76,6 +76,8 @@ internal sealed class HoldBoard
     {
         if (_store.FindWrites(intent) is [_, ..] ofStore)
             yield return new([], ofStore);
+        foreach (var move in Expected.DrainMoves)
+            yield return move;
         // An operator may release a hold or forget a node at any moment, and proctor must not write over that.
         foreach (var write in Expected.Writes.Append(_nodes.FindWrite(intent)).OfType<InfoWrite>())
             yield return new([new(write.Key, intent.RevisionOf(write.Key))], [write]);

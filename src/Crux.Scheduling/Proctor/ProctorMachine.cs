@@ -245,6 +245,7 @@ internal sealed class ProctorMachine
     private Situation SituationAt(Instant now) => new(Catalog, _book, _refusals, now, _unixMsOf(now))
     {
         Absent = _holds.Expected.Absent,
+        Draining = _holds.Expected.Draining,
         Health = _health,
         Restraint = _holds.Restraint,
         HeldSinceUnixMs = _holds.HeldSinceUnixMs,

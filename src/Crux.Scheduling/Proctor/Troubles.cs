@@ -24,6 +24,7 @@ internal static class Troubles
         state.FurtherTroubles = nodes.Count + services.Count - state.Troubles.Count;
         if (horde.Length == 0 && LostNodeText.Of(situation, list: "") is { Length: > 0 } lost)
             state.Troubles.Insert(0, new() { Kind = "node-lost", Text = lost, Advice = "See 'crux hold' for the absent nodes." });
+        state.Troubles.AddRange(StrandedVolumes.Find(situation, horde));
     }
 
     private static bool IsTroubled(ServiceOutcome outcome, Situation situation) => outcome.Job is null

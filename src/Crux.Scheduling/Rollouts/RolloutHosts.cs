@@ -1,5 +1,6 @@
 using Crux.Intent;
 using Crux.Intent.Snapshots;
+using Crux.Scheduling.Holds;
 using Crux.Scheduling.Services;
 using Google.Protobuf;
 
@@ -19,7 +20,13 @@ internal static class RolloutHosts
 
     public static NodeId IdOf(RolloutHost host) => NodeId.Read(host.Id.Span);
 
-    public static IEnumerable<RolloutHost> Unreachable(RolloutRecord record, ServiceFacts facts) => record.Hosts.Where(host => facts.Nodes.GetValueOrDefault(IdOf(host)) is not { AwaySince: null });
+    /// <summary>A host whose name a new node has taken was wiped, and runs nothing.</summary>
+    public static IEnumerable<RolloutHost> Unreachable(RolloutRecord record, ServiceFacts facts)
+    {
+        var successors = new Successors(facts.Nodes, node => Successors.HadNamesake(facts.Intent, node));
+        return record.Hosts.Where(host =>
+            facts.Nodes.GetValueOrDefault(IdOf(host)) is not { AwaySince: null } && successors.Find(IdOf(host), host.Name) is null);
+    }
 
     /// <summary>Adds the nodes that run the service, or after the rollout removes those that run only the right version.</summary>
     public static void Update(RolloutRecord record, ServiceFacts facts)

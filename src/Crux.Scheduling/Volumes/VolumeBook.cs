@@ -44,7 +44,7 @@ internal sealed class VolumeBook
         {
             // A binding from a backup may be older than the volume's last move. The instance that uses a copy knows better.
             var user = IsConfirmed(id) ? null : FindUser(id);
-            AddHome(id, user ?? NodeOf(binding), user is { } node ? NameOf(node) : binding.Node);
+            AddHome(id, user ?? NodeOf(binding), user is { } node ? NameOf(node) : NameOf(binding));
         }
         // A volume without a binding, as after a restore, is adopted.
         foreach (var copies in _copies)
@@ -118,6 +118,12 @@ internal sealed class VolumeBook
     private static ByteString BytesOf(NodeId node) => ByteString.CopyFrom(node.ToArray());
 
     private string NameOf(NodeId node) => _book.Nodes[node].Inventory.Name;
+
+    // A plain name would point the operator to the new node, which is up and lacks the data.
+    private string NameOf(VolumeBinding binding) =>
+        !IsConnected(NodeOf(binding)) && _book.Nodes.Values.Any(node => node.AwaySince is null && node.Inventory.Name == binding.Node)
+            ? $"an earlier node called {binding.Node} (see 'crux volume ls')"
+            : binding.Node;
 
     private bool IsConnected(NodeId node) => _book.Nodes.GetValueOrDefault(node) is { AwaySince: null };
 

@@ -37,6 +37,7 @@ internal sealed partial class OperatorService
             .. LackingRules.Of(rules.Current),
             Doctor.OfUnturnedKeys(generations.NotKept),
             .. Doctor.OfSelf(view, standing, held, node, LastToLeave(view), received),
+            .. Namesakes.Find(view).Take(Namesakes.MaxReported).Select(Namesakes.Describe),
             standing.NotSent?.Finding,
             Slowness.Of(standing),
             Slowness.OfQueue(ofLate),
@@ -88,6 +89,8 @@ internal sealed partial class OperatorService
 
     private async Task<NetAddress> FindAddressAsync(string about, GroupSnapshot view, ServerCallContext context)
     {
+        if (Namesakes.Find(view).Find(members => members[0].Name == about) is { } namesakes)
+            throw Invalid($"The name '{about}' is ambiguous. Give an address: {string.Join(" or ", namesakes.Select(member => member.Address))}.");
         if (await FindByNameAsync(about, view, context) is not { } address && !NetAddress.TryParse(about, out address))
             throw Invalid($"'{about}' is neither an address nor a name that this node {(view.IsPartial ? "has fetched" : "remembers")}: write 10.0.0.2 or 10.0.0.2:{node.Address.Port}.");
         if (address.IsV4 != node.Address.IsV4)

@@ -81,6 +81,9 @@ internal sealed partial class OperatorService(
         reply.Warnings.Add(outside is null ? OperatorWarnings.OfFlock(reply, node.Name, steps, unreachable, LastToLeave(view)) : [outside]);
         if (outside is null && VoterShortage.OfDeadVoters(standing) is { } dead)
             reply.Warnings.Add($"{dead.What} {dead.Remedy}");
+        var namesakes = Namesakes.Find(view);
+        reply.AmbiguousNames.Add(namesakes.DistinctBy(members => members[0].Name).ToDictionary(members => members[0].Name, Namesakes.Refusal));
+        reply.Warnings.Add(namesakes.Take(Namesakes.MaxReported).Select(Namesakes.Describe).Select(it => $"{it.What} {it.Remedy}"));
         var ofLate = recentTraffic.Read();
         if (outside is null && StrayDatagrams.Warning(reply, ofLate, standing, view) is { } stray)
             reply.Warnings.Add(stray);

@@ -42,6 +42,11 @@ internal sealed class InfoPeers(NodeContext context, ByteString flock, BirthStor
     /// <summary>Whether the flock's view says that a keeper's node is away.</summary>
     public bool IsAway(Keeper keeper) => View is var view && view.Find(IdOf(keeper))?.Status != MemberStatus.Alive && !view.MayBeUnnamed(IdOf(keeper));
 
+    /// <summary>The live member that has the name of a keeper whose node has left the view; null if there is none.</summary>
+    public Member? FindSuccessor(Keeper keeper) => View is var view && view.Find(IdOf(keeper)) is null && !view.MayBeUnnamed(IdOf(keeper))
+        ? view.Members.FirstOrDefault(member => member.Name == keeper.Name && member.Status == MemberStatus.Alive)
+        : null;
+
     public Task<Location> LocateAsync(Member member, CancellationToken cancellationToken)
     {
         var request = new LocateRequest { Flock = flock, Known = new Location { Birth = births.Birth, Roster = births.Roster } };

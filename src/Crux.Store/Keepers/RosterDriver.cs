@@ -20,7 +20,7 @@ internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport,
         var marked = status.Clone();
         foreach (var it in marked.Keepers)
         {
-            it.Lost = !it.Leads && (transport.IsLost(it.Keeper.Replica) || peers.View.ShutOut.Contains(InfoPeers.IdOf(it.Keeper)));
+            it.Lost = !it.Leads && (transport.IsLost(it.Keeper.Replica) || peers.View.ShutOut.Contains(InfoPeers.IdOf(it.Keeper)) || IsReinstalled(it.Keeper));
             it.DiskProblem = it.Leads ? keeper.View.DiskProblem : transport.DiskProblemOf(it.Keeper.Replica);
         }
         return marked;
@@ -33,7 +33,7 @@ internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport,
             return false;
         var keepers = MarkFaults(status).Keepers;
         // Find starts to fetch a chosen node's key in a large flock.
-        var chosen = status.Chosen.Select(it => peers.Find(it)?.Id ?? InfoPeers.IdOf(it)).ToHashSet();
+        var chosen = status.Chosen.Select(it => (peers.Find(it) ?? peers.FindSuccessor(it))?.Id ?? InfoPeers.IdOf(it)).ToHashSet();
         var step = chosen.Count > 0 ? KeeperChoice.Toward(chosen, keepers, Candidates(keepers), options) : KeeperChoice.Next(keepers, Candidates(keepers), options);
         if (step?.Add is not null)
         {
@@ -68,6 +68,9 @@ internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport,
         }
         return step is not null || roster.Keepers.Any(it => it.Learner);
     }
+
+    // At another address the namesake may be a second machine, so the keeper gets the usual time to return.
+    private bool IsReinstalled(Keeper keeper) => peers.FindSuccessor(keeper)?.Address.ToString() == keeper.Address;
 
     private List<Member> Candidates(IEnumerable<KeeperStatus> keepers)
     {

@@ -66,6 +66,21 @@ public sealed class RestartStories
     }
 
     [Fact]
+    public void An_unreachable_node_gives_its_name_up_to_a_live_one()
+    {
+        var flock = new TestFlock(1);
+        var nodes = Enumerable.Range(1, 30).Select(host => flock.Start(host, name: host <= 2 ? "twin" : $"n{host}")).ToList();
+        flock.Run(TimeSpan.FromSeconds(20));
+        var twins = nodes[..2].OrderBy(node => node.Id).ToList();
+
+        foreach (var node in nodes[16..].Append(twins[0]))
+            node.Island = 1;
+
+        Assert.True(flock.RunUntil(() => nodes[2].View.Find(twins[0].Id)?.Status == MemberStatus.Unreachable, TimeSpan.FromSeconds(30)));
+        Assert.Equal("twin", nodes[2].View.Find(twins[1].Id)!.Name);
+    }
+
+    [Fact]
     public void A_flock_that_lost_power_comes_back_in_any_order()
     {
         var flock = DepartureStories.Settled(8, 5);

@@ -27,7 +27,7 @@ internal sealed class SimulatedNode(int number)
 
     public NodeId Id { get; } = new(0, (ulong)number);
 
-    public string Name { get; } = $"n{number}";
+    public string Name { get; set; } = $"n{number}";
 
     public DeanMachine Dean { get; private set; } = new(null, []);
 

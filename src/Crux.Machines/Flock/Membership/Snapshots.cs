@@ -121,6 +121,12 @@ internal sealed class Snapshots
             return order != 0 ? order : a.Record.Address.CompareTo(b.Record.Address);
         });
         var names = new Dictionary<string, NodeId>(_byId.Count, StringComparer.Ordinal);
+        // A node that answers takes the name from an unreachable one, which is probably its former self.
+        foreach (var (record, blob) in _byId)
+        {
+            if (record.Status != RecordStatus.Unreachable)
+                names.TryAdd(blob.Name, blob.Id);
+        }
         var members = ImmutableArray.CreateBuilder<Member>(_byId.Count);
         for (var i = 0; i < _byId.Count; i++)
         {
@@ -146,7 +152,7 @@ internal sealed class Snapshots
     private Member Show(MemberRecord record, NodeBlob blob, Dictionary<string, NodeId> names)
     {
         var (id, name) = (blob.Id, blob.Name);
-        if (!names.TryAdd(name, id))
+        if (!names.TryAdd(name, id) && names[name] != id)
         {
             var holder = names[name];
             var given = NameTaken.Suffixed(name, id);
