@@ -1,6 +1,7 @@
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
 using Crux.Machines.Registry;
+using Crux.Picket;
 
 namespace Crux.Scheduling.Nodes;
 
@@ -19,6 +20,11 @@ internal sealed record PlacedInstance(NodeId Node, Assignment Assignment, string
         DiskBytes = Assignment.DiskBytes,
         Ports = [.. Assignment.FixedPorts.Select(port => ("", port))],
     };
+
+    /// <summary>What the kernel has recently done to it; null if nothing. Throttling is what a CPU limit is for, so it does not count.</summary>
+    public KernelActionKind? KernelHarm => Report?.Status.KernelActions is { Count: > 0 } actions
+        ? actions.FirstOrDefault(action => action is { Recent: true, Kind: not KernelActionKind.Throttled })?.Kind
+        : null;
 
     public bool IsServing => State == InstanceStates.Serving;
 

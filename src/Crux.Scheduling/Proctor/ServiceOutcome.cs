@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Planning;
+using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Services;
 using Crux.Store;
 
@@ -47,6 +48,9 @@ internal sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
 
     /// <summary>The ids of the crashed instances that proctor may yet try on another node, or is moving.</summary>
     public IReadOnlySet<string> Movable { get; init; } = ImmutableHashSet<string>.Empty;
+
+    /// <summary>An instance of which the kernel has recently killed or refused a process; null if there is none.</summary>
+    public PlacedInstance? Limited { get; init; }
 
     /// <summary>What its rollout and its replacements ask of each node.</summary>
     public IReadOnlyDictionary<NodeId, Duties> Duties { get; init; } = new Dictionary<NodeId, Duties>();

@@ -46,6 +46,7 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
         {
             ReadyIndexes = assigned.Where(instance => instance.IsReady).DistinctBy(instance => instance.Assignment.Index).Count(),
             Replacing = assigned.Count - assigned.DistinctBy(instance => instance.Assignment.Index).Count(),
+            Limited = assigned.FirstOrDefault(instance => instance.KernelHarm is not null),
             IsStopping = isStopping || outcome.IsStopping,
             Writes = [.. outcome.Writes, .. mayBind ? volumes.Writes() : []],
             Due = Instant.Min(Instant.Min(outcome.Due, health.Due), situation.Refusals.NextExpiry(name, situation.Now)),

@@ -1,4 +1,5 @@
 using Crux.Intent;
+using Crux.Picket.Kernel;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
@@ -28,8 +29,11 @@ internal static class Troubles
     }
 
     private static bool IsTroubled(ServiceOutcome outcome, Situation situation) => outcome.Job is null
-        ? outcome.ReadyIndexes < outcome.Plan?.Wanted || situation.Health[outcome.Name].Crashing.Count > 0
+        ? IsShort(outcome, situation) || outcome.Limited is not null
         : FailureOf(outcome.Job).Length > 0 || outcome.Plan!.Unplaced > 0;
+
+    private static bool IsShort(ServiceOutcome outcome, Situation situation) =>
+        outcome.ReadyIndexes < outcome.Plan?.Wanted || situation.Health[outcome.Name].Crashing.Count > 0;
 
     private static string FailureOf(JobState job) => job.Record?.Runs.FirstOrDefault(run => run.EndedUnixMs > 0)?.Failure ?? "";
 
@@ -57,6 +61,8 @@ internal static class Troubles
             var text = $"The job {name} {problem.TrimEnd('.')}.";
             return new() { Kind = "job-failed", Subject = name, Text = text, Advice = $"See 'crux jobs {name}'." };
         }
+        if (!IsShort(outcome, situation))
+            return OfKernel(outcome.Limited!, situation);
         var wanted = outcome.Plan!.Wanted;
         return new()
         {
@@ -66,6 +72,14 @@ internal static class Troubles
             Advice = $"See 'crux why {name}'.",
         };
     }
+
+    private static Trouble OfKernel(PlacedInstance instance, Situation situation) => new()
+    {
+        Kind = "kernel-limit",
+        Subject = instance.Assignment.Service,
+        Text = $"{LabelOf(instance, situation)} {KernelText.Phrase(instance.KernelHarm!.Value)} in the last ten minutes.",
+        Advice = KernelText.Advice(instance.KernelHarm.Value),
+    };
 
     private static string ReasonOf(ServiceOutcome outcome, Situation situation)
     {
@@ -89,7 +103,8 @@ internal static class Troubles
     }
 
     private static string LabelOf(PlacedInstance instance, Situation situation) =>
-        $"{instance.Assignment.Service}.{instance.Assignment.Index} on {situation.Book.Nodes[instance.Node].Inventory.Name}";
+        $"{instance.Assignment.Service}.{instance.Assignment.Index} on "
+        + (situation.Book.Nodes.GetValueOrDefault(instance.Node)?.Inventory.Name ?? "a lost node");
 
     private static string Describe(PlacedInstance instance, Situation situation)
     {

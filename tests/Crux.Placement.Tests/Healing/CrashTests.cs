@@ -1,3 +1,4 @@
+using Crux.Picket;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling.Proctor;
 
@@ -119,6 +120,20 @@ public sealed class CrashTests
         flock.Run(60);
         Assert.Equal(kept, Assert.Single(flock.State.Instances).Status.Index);
         Assert.Equal(2, flock.Nodes.Sum(node => node.StartRequests));
+    }
+
+    [Theory]
+    [InlineData(KernelActionKind.OomKill, true, "web1.0 on n1 had a process killed for lack of memory in the last ten minutes.")]
+    [InlineData(KernelActionKind.OomKill, false, "")]
+    [InlineData(KernelActionKind.Throttled, true, "")]
+    public void A_recent_kill_of_a_child_is_a_trouble_although_the_instance_serves(KernelActionKind kind, bool isRecent, string text)
+    {
+        _flock.Apply("run web1");
+        _flock.RunUntil("done");
+        _flock.Running("web1")[0].Status.KernelActions.Add(new KernelAction { Kind = kind, Recent = isRecent });
+        _flock.Run(2);
+
+        Assert.Equal(text, string.Concat(StateView.Of(_flock.Proctor.Snapshot, new() { IncludeTroubles = true }).Troubles.Select(it => it.Text)));
     }
 
     [Fact]
