@@ -108,8 +108,11 @@ internal static partial class HealingContest
         return watch.Elapsed.TotalSeconds;
     }
 
-    private static Task WhenRunningAsync(IReadOnlyList<LabHost> hosts, CancellationToken cancellationToken) => Eventually.HoldsAsync(
-        PlacementContest.Limit, () => new SleepCensus(hosts).Count().Count > 0 ? null : "The program does not run.", cancellationToken);
+    private static async Task WhenRunningAsync(IReadOnlyList<LabHost> hosts, CancellationToken cancellationToken) =>
+        await Eventually.HoldsAsync(
+            PlacementContest.Limit,
+            () => new SleepCensus(hosts).Count().Count > 0 ? null : "The program does not run.",
+            cancellationToken);
 
     private static async Task<Row> PlayDaysAsync(CancellationToken cancellationToken)
     {
