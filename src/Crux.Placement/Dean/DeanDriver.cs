@@ -38,6 +38,7 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
     {
         // At once, because adopted processes are registering again.
         Update(() => _witness.Take(machine.Duties));
+        node.Reeve.Shadowing = machine.Duties.Shadowing.ToHashSet();
         return Loops.UntilFirstEndsAsync(cancellationToken, FollowPicketAsync, StepAsync, _witness.RunAsync);
     }
 
@@ -71,6 +72,8 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
             reporter.Refused(refusal.Assignment.Id, refusal.Reason);
         var prepared = share.Stored.Duties?.Prepare
             .ToDictionary(it => it.Key, it => DiskProblem ?? InstalledPrograms.FindProblem(it.Value) ?? "");
+        // Before any instance of this share starts.
+        node.Reeve.Shadowing = share.Stored.Duties?.Shadowing.ToHashSet() ?? [];
         Update(() =>
         {
             machine.Share = share;

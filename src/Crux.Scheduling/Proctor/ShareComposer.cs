@@ -20,6 +20,7 @@ internal sealed class ShareComposer(ulong epoch)
     /// <summary>What each node was last sent. A node stays here when it is lost.</summary>
     private readonly Dictionary<NodeId, Duties> _sent = [];
     private readonly SortedSet<NodeId> _changed = [], _connected = [], _toCompare = [], _withheld = [];
+    private readonly ShadowingNames _shadowing = new();
     private ulong _generation;
     private Instant _nextShares = Instant.Zero;
 
@@ -70,6 +71,8 @@ internal sealed class ShareComposer(ulong epoch)
     /// <param name="isStale">Whether something has changed about a service since its last step.</param>
     public List<(NodeId Node, Share Share)> Compose(Situation situation, Func<string, bool> isStale)
     {
+        if (_shadowing.Update(situation.Catalog))
+            _toCompare.UnionWith(situation.Book.Nodes.Keys);
         var isPutOff = situation.Now < _nextShares;
         Due = isPutOff && _changed.Count + _connected.Count + _toCompare.Count > 0 ? _nextShares : Instant.Never;
         if (isPutOff)
@@ -127,6 +130,7 @@ internal sealed class ShareComposer(ulong epoch)
             Fetch = { Checksums(asked.SelectMany(it => it.Fetch)) },
             Prepare = { asked.SelectMany(it => it.Prepare).ToDictionary() },
             Keep = { Checksums(versions.SelectMany(version => version.Checksums)) },
+            Shadowing = { _shadowing.All },
         };
         foreach (var service in services)
         {

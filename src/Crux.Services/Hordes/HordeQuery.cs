@@ -39,12 +39,14 @@ public sealed record HordeQuery(string Flock, string Horde, Selector Selector, s
     public Selector In(string horde) =>
         Selector.TryCreate("", HordeNames.Qualify(horde, Selector.Api), Selector.Version, out var full, out _) ? full : Selector.Parse($"crux://{horde}/{Selector.Name}");
 
-    /// <summary>The answer within this flock. The flock's own group is used only once the horde is known to have no such instance.</summary>
+    /// <summary>The answer within this flock. The flock's own group is used only once the horde is known to have no such service.</summary>
     /// <exception cref="InvalidOperationException">Too many selectors are followed.</exception>
     public async ValueTask<ReeveAnswer> FindAsync(ReeveDriver reeve, CancellationToken cancellationToken)
     {
         var candidates = Candidates;
         var answer = await reeve.FindAsync(candidates[0], cancellationToken);
+        if (reeve.Shadowing.Contains(candidates[0].Api))
+            return answer;
         return candidates is [_, var next] && answer is { IsComplete: true, Ranked: { Offered: [], LeftOut: [] } } ? await reeve.FindAsync(next, cancellationToken) : answer;
     }
 }

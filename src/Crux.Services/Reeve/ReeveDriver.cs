@@ -57,6 +57,9 @@ public sealed class ReeveDriver : IAsyncDisposable
     /// <summary>How the reeve stands.</summary>
     public ReeveState Current => _state.Value;
 
+    /// <summary>The full names of the hordes' apis for which the flock's own group never stands in, because a list of the horde runs them.</summary>
+    public IReadOnlySet<string> Shadowing { get; set; } = new HashSet<string>();
+
     /// <summary>Ends when the driver stops; faults where an invariant broke, which should stop the host.</summary>
     public Task Completion => _loop.Completion;
 

@@ -66,6 +66,7 @@ public sealed class HordeTests
 
         await CallAsync(shell, shared);
         await ConnectAsync(shell, dan);
+        await ShadowAsync(flock, shell);
         await ChooseInDashboardAsync(flock);
         await RevertAsync(shell);
         Assert.Matches("(?s)dan +exec shop--probe1.0.*dan +volume rm", await shell.RunAsync($"{dan}crux delete shop --wait; crux volume rm probe1.0.data; crux audit"));
@@ -107,6 +108,18 @@ public sealed class HordeTests
         Assert.Contains("shop/galumph2_1 does not let bank/web call", await CallAsync("bank", "crux://shop/galumph2"));
         await shell.RunAsync("crux horde peer invite bank --export galumph2 --horde shop; crux horde peer accept store bank.invitation --horde bank");
         Assert.Contains("galumph2_1@shop", await CallAsync("bank", "crux://store/galumph2"));
+    }
+
+    private static async Task ShadowAsync(RunningFlock flock, OperatorShell shell)
+    {
+        const string Lookup = "crux lookup galumph2 --horde bank 2>&1 | grep -q galumph2_9";
+        flock.Write("twin.khan", "run galumph2 x0 { exec \"/bin/sleep\" \"1\" }");
+
+        await shell.RunAsync($"{Lookup}; crux apply twin.khan; crux apply twin.khan --horde bank");
+        await shell.UntilAsync($"! {Lookup}");
+        await shell.RunAsync("crux delete twin --horde bank");
+        await shell.UntilAsync(Lookup);
+        await shell.RunAsync("crux delete twin");
     }
 
     private static async Task ConnectAsync(OperatorShell shell, string dan)
