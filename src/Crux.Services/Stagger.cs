@@ -29,6 +29,11 @@ public static class Stagger
     public static TimeSpan RetryDelayOf(GroupSnapshot view) =>
         IsCentral(view) ? TimeSpan.Zero : FirstPerMember * view.Size * Random.Shared.NextDouble();
 
+    /// <summary>A wait before a new connection to a server that every node calls. It doubles with each failure in a row, four times.</summary>
+    /// <remarks>A server that is busy with handshakes finishes none in time, and would never recover under prompt retries.</remarks>
+    public static TimeSpan BackoffOf(GroupSnapshot view, int failures) =>
+        IsCentral(view) ? TimeSpan.Zero : SpreadOf(view) * (1 << Math.Min(failures, 4)) * Random.Shared.NextDouble();
+
     /// <summary>Whether this node is one of the few that the others wait for. Those never wait for a turn.</summary>
     public static bool IsCentral(GroupSnapshot view) => view.Leader == view.Self || view.Voters.Contains(view.Self);
 }

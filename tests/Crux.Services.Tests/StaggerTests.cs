@@ -31,6 +31,17 @@ public sealed class StaggerTests
     public void In_a_flock_of_twenty_the_last_turn_is_within_60_ms() =>
         Assert.InRange(Stagger.TurnOf(ViewOf(new NodeId(1, ~Leader.High), size: 20), isFirstLeader: false).TotalMilliseconds, 59, 60);
 
+    [Fact]
+    public void The_backoff_of_a_large_flock_doubles_up_to_four_minutes()
+    {
+        var view = ViewOf(new NodeId(1, 2), size: 5_000);
+        double Longest(int failures) => Enumerable.Range(0, 1_000).Max(_ => Stagger.BackoffOf(view, failures).TotalSeconds);
+
+        Assert.InRange(Longest(0), 10, 15);
+        Assert.InRange(Longest(1), 20, 30);
+        Assert.InRange(Longest(99), 160, 240);
+    }
+
     private static GroupSnapshot ViewOf(NodeId self, int size) =>
         new() { Group = "mill", Self = self, Members = [], Size = size, Leader = Leader, Voters = [Leader, Voter] };
 }

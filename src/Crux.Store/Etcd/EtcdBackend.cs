@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Crux.Node.Systems;
+using Crux.Services;
 using Crux.Store.Discovery;
 using Crux.Store.Storage;
 using Crux.Store.Wire;
@@ -59,10 +60,13 @@ internal sealed class EtcdBackend : IInfoBackend
     {
         try
         {
-            for (; ; await Task.Delay(ProbePause, _node.Clock.Time, Ended))
+            for (var failures = 0; ; await Task.Delay(ProbePause, _node.Clock.Time, Ended))
             {
-                if (_layout is null || _problem is not null)
-                    await ProbeAsync();
+                if (_layout is not null && _problem is null)
+                    continue;
+                await Task.Delay(Stagger.BackoffOf(_node.View.Current, failures), _node.Clock.Time, Ended);
+                await ProbeAsync();
+                failures = _problem is null ? 0 : failures + 1;
             }
         }
         catch (OperationCanceledException) when (Ended.IsCancellationRequested)
@@ -97,7 +101,8 @@ internal sealed class EtcdBackend : IInfoBackend
             catch (RpcException failure)
             {
                 (isUncertain, problem) = (isUncertain || (sent is not null && !EtcdConnection.IsUnsent(failure)), _etcd.Describe(failure));
-                await Task.Delay(RetryPause, _node.Clock.Time, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                var pause = RetryPause + Stagger.BackoffOf(_node.View.Current, failures: 0);
+                await Task.Delay(pause, _node.Clock.Time, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (OperationCanceledException)
             {
@@ -109,7 +114,7 @@ internal sealed class EtcdBackend : IInfoBackend
     }
 
     public IAsyncEnumerable<Batch> FollowAsync(string prefix, long after, CancellationToken cancellationToken) =>
-        _layout is { } layout ? new EtcdWatcher(_etcd, layout, prefix, after, _node.Clock).ReadAsync(Ended, cancellationToken) : AsyncEnumerable.Empty<Batch>();
+        _layout is { } layout ? new EtcdWatcher(_etcd, layout, prefix, after, _node).ReadAsync(Ended, cancellationToken) : AsyncEnumerable.Empty<Batch>();
 
     public async Task RestoreAsync(RestoreOrder order, ByteString document, IReadOnlyList<Item> items, CancellationToken cancellationToken)
     {

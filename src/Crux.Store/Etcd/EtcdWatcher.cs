@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
+using Crux.Node.Systems;
+using Crux.Services;
 using Crux.Store.Wire;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -7,7 +9,7 @@ using Grpc.Net.Client;
 namespace Crux.Store.Etcd;
 
 /// <summary>One watch on a store in etcd. It reconnects where it left off, and ends when the store is replaced.</summary>
-internal sealed class EtcdWatcher(EtcdConnection etcd, EtcdLayout layout, string prefix, long after, MonotonicClock clock)
+internal sealed class EtcdWatcher(EtcdConnection etcd, EtcdLayout layout, string prefix, long after, NodeContext node)
 {
     /// <summary>With this many batches unread, etcd's stream waits.</summary>
     private const int MaxQueued = 16;
@@ -39,7 +41,7 @@ internal sealed class EtcdWatcher(EtcdConnection etcd, EtcdLayout layout, string
         try
         {
             while (!await TryListenAsync(cancellationToken))
-                await Task.Delay(RetryPause, clock.Time, cancellationToken);
+                await Task.Delay(RetryPause + Stagger.BackoffOf(node.View.Current, failures: 0), node.Clock.Time, cancellationToken);
         }
         finally
         {

@@ -68,7 +68,8 @@ internal sealed class RandomDay
         _flock.Run(30);
         for (var fault = 0; fault < faults; fault++)
         {
-            _trace.AppendLine($"{_flock.Now} {Strike()}");
+            var what = Strike();
+            _trace.AppendLine($"{_flock.Now} {what}");
             Run(TimeSpan.FromSeconds(_random.Next(5, 60)));
         }
         Run(QuietEnd);
@@ -161,7 +162,11 @@ internal sealed class RandomDay
         return $"web1_{_version} crashes 8 s after each start";
     }
 
-    private void EndLater(Action end) => _endings.Add((_flock.Now + TimeSpan.FromSeconds(_random.Next(10, 180)), end));
+    private void EndLater(Action end)
+    {
+        _endings.Add((_flock.Now + TimeSpan.FromSeconds(_random.Next(10, 180)), end));
+        _trace.AppendLine($"{_flock.Now} until {_endings[^1].At}:");
+    }
 
     private void NoteStop(SimulatedNode node, InstanceStatus status)
     {
