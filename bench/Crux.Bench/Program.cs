@@ -45,6 +45,7 @@ Bench[] benches =
     ChangeCost.Bench,
     UpdateContest.Bench,
     HealingContest.Bench,
+    NetworkContest.Bench,
     ProgramsContest.Bench,
     HordesBench.Bench,
     StoreContest.Bench,

@@ -32,6 +32,7 @@ var root = new RootCommand(
     CheckCommand.Create(),
     UpCommand.Create(),
     LauncherCommand.Create(),
+    GatewayCommand.Create(),
     PluginHostCommand.Create(),
     OverlayInfoCommand.Create(),
 };

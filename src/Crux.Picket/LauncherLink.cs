@@ -30,6 +30,9 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
     /// <summary>Whether a launcher may know instances. If not, none is started until <see cref="Demand"/>.</summary>
     public bool IsNeeded => _needed.Task.IsCompleted || !_isOwn || new[] { LauncherSite.InstancesIn(Folder), LauncherSite.VolumesIn(Folder) }.Any(parent => Directory.Exists(parent) && Directory.EnumerateDirectories(parent).Any());
 
+    /// <summary>How often a launcher has gone away.</summary>
+    public int Losses { get; private set; }
+
     public void Demand() => _needed.TrySetResult();
 
     /// <summary>Passes each snapshot to <paramref name="apply"/>, and connects again whenever the launcher goes away.</summary>
@@ -59,6 +62,7 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
                 if (_state.Current.Revision > 0)
                 {
                     reporter.LauncherLost();
+                    Losses++;
                     _state.Publish(new(0, null));
                     since = time.GetTimestamp();
                 }

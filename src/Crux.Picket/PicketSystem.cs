@@ -9,6 +9,7 @@ using Crux.Picket.Disks;
 using Crux.Picket.Kernel;
 using Crux.Picket.Launching;
 using Crux.Picket.Linux;
+using Crux.Picket.Networks;
 using Crux.Picket.Protocol;
 using Crux.Services;
 using Google.Protobuf;
@@ -31,6 +32,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     private readonly StageDriver _stages;
     private readonly TemplateDriver _templates;
     private readonly KernelDriver _kernel;
+    private readonly InstanceRange _networkRange;
     private readonly SemaphoreSlim _starts = new(MaxStarts);
 
     // A lease may arrive before or during the start of its instance.
@@ -44,6 +46,9 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     public PicketSystem(NodeContext context)
     {
         _context = context;
+        var range = string.IsNullOrEmpty(context.Options.InstanceNetwork) ? InstanceRange.Default : context.Options.InstanceNetwork;
+        if (InstanceRange.TryParse(range, out _networkRange) is { } problem)
+            throw new Node.NodeStartException($"--instance-network: {problem}");
         var reporter = new PicketReporter(context.Loggers.CreateLogger("Crux.Picket"));
         _launcher = new LauncherLink(context.Options, context.Clock.Time, reporter);
         _board = new StatusBoard(new Checker(_launcher, context.Facts.Address.ToIPAddress(), context.Clock.Time), reporter);
@@ -59,6 +64,11 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     /// <summary>Whether this machine has the program that runs containers.</summary>
     public static bool HasContainerRuntime => Spawner.FindTool(Containers.Container.Runtime) is not null;
 
+    /// <summary>Whether instances can have private networks here. A launcher that the node has yet to start will have the node's rights.</summary>
+    public bool HasPrivateNetworks =>
+        (Last.Revision > 0 ? Last.Features : (IEnumerable<string>)LauncherFeatures.Find(Libc.EffectiveUser() == 0 && InstanceUsers.Range.Count > 0))
+        .Contains(LauncherFeatures.PrivateNetwork);
+
     /// <inheritdoc/>
     public IReadOnlyList<VolumeStatus> Volumes { get; private set; } = [];
 
@@ -67,11 +77,13 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
 
     internal StatusBoard Board => _board;
 
-    /// <summary>Whether each instance has a uid of its own.</summary>
-    internal bool IsIsolated { get; private set; }
+    internal LauncherLink Link => _launcher;
+
+    /// <summary>What the launcher has reported last; empty while none has.</summary>
+    internal Snapshot Last { get; private set; } = new();
 
     /// <summary>Gets an instance's uid before its first process starts, and may refuse it. The result is disposed when the start has ended.</summary>
-    internal Func<InstanceSpec, uint, IDisposable?>? Starting { get; set; }
+    internal Func<InstanceSpec, uint, CancellationToken, Task<IDisposable?>>? Starting { get; set; }
 
     /// <summary>Simulates a power loss for the instances of a stopped node, and leaves no process or cgroup. See <see cref="Launcher.KillAll(string)"/>.</summary>
     public static void KillAll(string stateDirectory) => Launcher.KillAll(Launcher.FolderOf(stateDirectory));
@@ -224,6 +236,9 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     // Returns when the board shows the instance.
     private async Task LaunchAsync(InstanceSpec spec, IReadOnlyList<string> paths, long leaseMs, CancellationToken cancellationToken)
     {
+        await _launcher.WhenAsync(1, cancellationToken);
+        if (LauncherFeatures.FindProblem(spec, Last.Features) is { } missing)
+            throw new InstanceRefusedException(missing);
         var start = new StartCall
         {
             Spec = spec,
@@ -232,6 +247,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
             Socket = Path.GetFullPath(_context.Options.Socket),
             SocketFolder = SocketShare.FolderOf(_context.Options.Socket),
             LeaseBootMs = leaseMs,
+            NetworkRange = spec.PrivateNetwork ? _networkRange.ToString() : "",
             Addresses = { await _templates.FindAddressesAsync(spec, isFirst: true, cancellationToken) },
         };
         await using var call = await _launcher.OpenAsync(new Request { Start = start }, cancellationToken);
@@ -246,7 +262,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
             await _launcher.WhenAsync(reply.Revision, cancellationToken);
             return;
         }
-        using var starting = Starting?.Invoke(spec, reply.User);
+        using var starting = Starting is null ? null : await Starting(spec, reply.User, cancellationToken);
         Grant(reply.User, spec);
         try
         {
@@ -286,7 +302,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
             Grant(view.State.User, view.Spec);
         foreach (var user in _users.Except(users))
             _context.InstanceUsers.Revoke(user);
-        (_users, Volumes, IsIsolated) = (users, snapshot.Volumes, snapshot.Group != 0);
+        (_users, Volumes, Last) = (users, snapshot.Volumes, snapshot);
         _warnings = [.. snapshot.Instances.Any(view => view.State.Phase != InstancePhase.Stopped) ? snapshot.Warnings : [], .. ShareSocket(snapshot.Group)];
         _stages.Apply(snapshot);
         _board.Apply(snapshot);

@@ -1,5 +1,7 @@
 using Crux.Machines.Health;
 using Crux.Machines.Registry;
+using Crux.Picket.Discovery;
+using Crux.Picket.Networks;
 using Crux.Picket.Protocol;
 using Crux.Services.Health;
 
@@ -72,11 +74,13 @@ internal sealed class Registrar(HeartbeaterDriver heartbeater, TimeProvider time
     private BeatPoint PointOf(TrackedInstance instance)
     {
         var (spec, state) = (instance.View.Spec, instance.View.State);
+        var port = PortMap.Listed(spec, state.Ports);
         return new BeatPoint
         {
             InstanceId = EntryIdOf(state),
             Instance = spec.Instance,
-            Address = heartbeater.Self.Address.WithPort((ushort)(spec.Ports.Count > 0 ? state.Ports[spec.Ports[0].Name] : NoPort)).ToString(),
+            Address = heartbeater.Self.Address.WithPort((ushort)(port ?? NoPort)).ToString(),
+            Labels = spec.PrivateNetwork && port is null ? [Offers.Unpublished] : [],
             // All zero: the program has no key that a client could pin.
             KeyHash = new byte[KeyHash.SizeBytes],
             Status = instance.Status.Phase == InstancePhase.Serving ? ServiceStatus.Serving : ServiceStatus.Unhealthy,

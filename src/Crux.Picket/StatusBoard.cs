@@ -25,6 +25,16 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
 
     public IReadOnlyList<TrackedInstance> Current => _latest.Current;
 
+    /// <summary>What this node has in the registry.</summary>
+    public List<ServiceEntry> Entries
+    {
+        get
+        {
+            lock (_gate)
+                return [.. _entries.Values];
+        }
+    }
+
     /// <summary>All instances, from the first snapshot on.</summary>
     public IAsyncEnumerable<IReadOnlyList<TrackedInstance>> WatchAsync(CancellationToken cancellationToken) =>
         _latest.WatchAsync(cancellationToken).Where(list => !ReferenceEquals(list, NotLoaded));

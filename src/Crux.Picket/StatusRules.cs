@@ -21,6 +21,7 @@ internal static class StatusRules
             InstancePhase.Starting when own is null && hasRegistered => (InstancePhase.Unhealthy, "its heartbeat has stopped"),
             InstancePhase.Starting when own is null && spec.SelfRegistering => (InstancePhase.Starting, $"it has not registered as {spec.Instance} yet"),
             InstancePhase.Starting => (InstancePhase.Serving, ""),
+            InstancePhase.Stopping when state.DrainDueBootMs > 0 => (state.Phase, "it waits for its open connections to end"),
             InstancePhase.NoLease => (state.Phase, "it is exclusive and has no lease"),
             InstancePhase.Backoff or InstancePhase.Failed or InstancePhase.Exited => (state.Phase, state.LastExit),
             _ => (state.Phase, ""),

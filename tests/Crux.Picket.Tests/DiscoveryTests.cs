@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Crux.Machines.Registry;
 using Crux.Picket.Discovery;
 using Crux.Picket.Dns;
+using Crux.Picket.Gateway;
 using Crux.Picket.Linux;
 using Crux.Picket.Proxy;
 using Crux.Picket.Tests.Lab;
@@ -105,7 +106,8 @@ public sealed class DiscoveryTests
     {
         var (active, trial, random) = (Offer(1, 0, TrafficStage.Active), Offer(2, 1, TrafficStage.Trial), new Random(92));
         var both = new RankedOffers([active, trial], []);
-        Assert.InRange(Enumerable.Range(0, 4_000).Count(_ => Offers.InOrderOfTrying(both, random).First() == trial.Entry), 900, 1_100);
+        var route = Routes.Of("", "web1", new ReeveAnswer(Selector.Parse("web1"), both, 1, StewardPhase.Ready, IsComplete: true, ""), default);
+        Assert.InRange(Enumerable.Range(0, 4_000).Count(_ => Routes.InOrderOfTrying(route, _ => false, random, 0).First().Id == "2"), 900, 1_100);
         Assert.Equal([active], Offers.Listed(both));
         Assert.Equal([trial], Offers.Listed(new RankedOffers([trial], [])));
 

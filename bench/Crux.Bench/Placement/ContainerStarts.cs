@@ -15,7 +15,8 @@ internal static class ContainerStarts
     private const string Address = "127.92.0.1";
 
     /// <summary>The medians, in milliseconds.</summary>
-    public static async Task<(double Picket, double Podman)> MeasureAsync(LabFlock flock, TestImage image, CancellationToken cancellationToken)
+    public static async Task<(double Picket, double Podman)> MeasureAsync(
+        LabFlock flock, TestImage image, CancellationToken cancellationToken, bool isPrivate = false)
     {
         var (lab, folder) = (flock.Lab, flock.Lab.Directory.In("launcher"));
         lab.Start("launcher", Programs.Fulcrum, "launcher", "--folder", folder);
@@ -42,10 +43,11 @@ internal static class ContainerStarts
             for (var run = 0; run <= Runs; run++)
             {
                 var spec = new InstanceSpec { Id = $"c{run}", Instance = "box1_0", Image = true, Artifact = image.Id, Restart = RestartPolicy.Never, Command = { new Template() } };
+                spec.PrivateNetwork = isPrivate;
                 var watch = Stopwatch.StartNew();
                 await picket!.StartAsync(spec, image.Files, cancellationToken);
                 await picket.WatchAsync(cancellationToken).AnyAsync(all => all.Any(it => it.Id == spec.Id && it.Phase == InstancePhase.Exited), cancellationToken).AsTask().WaitAsync(PlacementContest.Limit, cancellationToken);
-                var script = $"began=$(date +%s%N); {Podman} run --pull never --network host --ulimit nofile=1024 --ulimit nproc=1024 {id.Trim()}; echo $(($(date +%s%N) - began))";
+                var script = $"began=$(date +%s%N); {Podman} run --pull never --network {(isPrivate ? "bridge" : "host")} --ulimit nofile=1024 --ulimit nproc=1024 {id.Trim()}; echo $(($(date +%s%N) - began))";
                 times.Add((watch.Elapsed.TotalMilliseconds, double.Parse(await ProgramsContest.ShellAsync(lab, 0, script, cancellationToken), null) / 1e6));
             }
             return (ProgramsContest.Median(times.Skip(1).Select(it => it.Picket)), ProgramsContest.Median(times.Skip(1).Select(it => it.Podman)));

@@ -9,7 +9,9 @@ namespace Crux.Bench.Placement;
 /// <summary>Containers beside podman, <c>uses</c> beside nginx, and DNS beside dnsmasq.</summary>
 internal sealed class ProgramsContest(LabFlock flock, CruxScheduler crux, CancellationToken cancellationToken)
 {
-    private const int Rounds = 5, Seconds = 4, Connections = 500;
+    public const int Rounds = 5;
+
+    private const int Seconds = 4, Connections = 500;
 
     private const string List = """
         run sink1 where name == "node2" {
@@ -73,9 +75,9 @@ internal sealed class ProgramsContest(LabFlock flock, CruxScheduler crux, Cancel
         }
     }
 
-    private static string Ratio((double Ours, double Theirs) pair, string peer, string unit) => FormattableString.Invariant($"{pair.Ours / pair.Theirs:0.00}x {peer}: {pair.Ours:N0} against {pair.Theirs:N0} {unit}");
+    public static string Ratio((double Ours, double Theirs) pair, string peer, string unit) => FormattableString.Invariant($"{pair.Ours / pair.Theirs:0.00}x {peer}: {pair.Ours:N0} against {pair.Theirs:N0} {unit}");
 
-    private static async Task<(double Ours, double Theirs)> InTurnsAsync(int ourPort, int theirPort, Func<int, Task<double>> measure)
+    public static async Task<(double Ours, double Theirs)> InTurnsAsync(int ourPort, int theirPort, Func<int, Task<double>> measure)
     {
         var results = new List<(double Ours, double Theirs)>();
         while (results.Count < Rounds)
@@ -94,7 +96,8 @@ internal sealed class ProgramsContest(LabFlock flock, CruxScheduler crux, Cancel
         return Median(times);
     }
 
-    private async Task<Row[]> CompareProxiesAsync()
+    /// <summary>Ports 9101 and 9102 on the first node's loopback then lead over TLS to 5201 and 5202 on the second's.</summary>
+    public static async Task StartProxiesAsync(LabFlock flock, CancellationToken cancellationToken)
     {
         var far = flock.Nodes[1].Host.Address;
         await ShellAsync(flock.Lab, 0, "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=bench -keyout key.pem -out cert.pem", cancellationToken);
@@ -104,6 +107,19 @@ internal sealed class ProgramsContest(LabFlock flock, CruxScheduler crux, Cancel
         await StartNginxAsync(
             1, "ssl_protocols TLSv1.3; ssl_certificate cert.pem; ssl_certificate_key key.pem; ssl_client_certificate cert.pem; ssl_verify_client on;",
             number => $"listen 920{number} ssl; proxy_pass 127.0.0.1:520{number};");
+
+        async Task StartNginxAsync(int host, string tls, Func<int, string> server)
+        {
+            var text = $"load_module /usr/lib/nginx/modules/ngx_stream_module.so; pid nginx{host}.pid; worker_processes auto; events {{}} "
+                + $"stream {{ proxy_buffer_size 128k; {tls} server {{ {server(1)} }} server {{ {server(2)} }} }}";
+            await File.WriteAllTextAsync(flock.Lab.Directory.In($"nginx{host}.conf"), text, cancellationToken);
+            await ShellAsync(flock.Lab, host, $"nginx -e stderr -p $PWD -c nginx{host}.conf", cancellationToken);
+        }
+    }
+
+    private async Task<Row[]> CompareProxiesAsync()
+    {
+        await StartProxiesAsync(flock, cancellationToken);
         var bytes = await InTurnsAsync(9001, 9101, async port =>
             JsonElement.Parse(await ExecAsync($"iperf3 --client 127.0.0.1 --port {port} --time {Seconds} --json")).GetProperty("end").GetProperty("sum_received").GetProperty("bits_per_second").GetDouble() / 8e6);
         var connections = await InTurnsAsync(9002, 9102, async port => Connections * 1e9 / double.Parse(
@@ -115,13 +131,6 @@ internal sealed class ProgramsContest(LabFlock flock, CruxScheduler crux, Cancel
         ];
 
         Task<string> ExecAsync(string script) => crux.CruxAsync(["exec", "source1", "--", "sh", "-c", script], cancellationToken);
-    }
-
-    private async Task StartNginxAsync(int host, string tls, Func<int, string> server)
-    {
-        var text = $"load_module /usr/lib/nginx/modules/ngx_stream_module.so; pid nginx{host}.pid; worker_processes auto; events {{}} stream {{ proxy_buffer_size 128k; {tls} server {{ {server(1)} }} server {{ {server(2)} }} }}";
-        await File.WriteAllTextAsync(flock.Lab.Directory.In($"nginx{host}.conf"), text, cancellationToken);
-        await ShellAsync(flock.Lab, host, $"nginx -e stderr -p $PWD -c nginx{host}.conf", cancellationToken);
     }
 
     private async Task<Row> CompareDnsAsync()

@@ -48,6 +48,11 @@ internal sealed class NodeFlags
         ("Files:MinFree", new("--files-min-free") { Description = "The disk space that the cache leaves free. Default: 256MiB.", HelpName = "SIZE" }),
         ("Files:Bandwidth", new("--files-bandwidth") { Description = "The limit on file transfers between nodes, each way, such as 50MB/s. Default: none.", HelpName = "RATE" }),
         ("Metrics", new("--metrics") { Description = "Serve metrics and service discovery for Prometheus here, over plain HTTP. Default: off.", HelpName = "ADDRESS:PORT" }),
+        ("InstanceNetwork", new("--instance-network")
+        {
+            Description = "The IPv4 range from which instances with 'network private' get their addresses. Default: 10.207.0.0/20.",
+            HelpName = "CIDR",
+        }),
         ("S3:Listen", new("--s3") { Description = "Serve the S3 API here. Needs --s3-cert, except on loopback. Default: off.", HelpName = "ADDRESS:PORT" }),
         ("S3:Certificate", new("--s3-cert") { Description = "The S3 endpoint's TLS certificate and chain, in PEM.", HelpName = "PATH" }),
         ("S3:CertificateKey", new("--s3-cert-key") { Description = "That certificate's private key, in PEM. Default: in the certificate's file.", HelpName = "PATH" }),

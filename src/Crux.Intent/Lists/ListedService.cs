@@ -25,7 +25,7 @@ internal sealed record ListedService
         var binder = new ManifestBinder(written, manifest?.Values ?? ReadOnlyDictionary<string, string>.Empty);
         var mapper = new SpecMapper(binder);
         (List, Artifact, Sources, _written, _templates, _spec) = (list, artifact, sources, written, templates, mapper.Map(written.Program, artifact));
-        Statement = binder.BindPlacement() with { Needs = ImageRules.NeedsOf(artifact) };
+        Statement = binder.BindPlacement() with { Needs = [.. ImageRules.NeedsOf(artifact), .. NetworkMapper.NeedsOf(written.Program)] };
         string? withoutFiles = null;
         if (templates.Count > 0 && written.Program.ChangeSignal is { } signal)
         {
@@ -92,8 +92,11 @@ internal sealed record ListedService
     /// <summary>The services that it uses or lists without naming their horde.</summary>
     public IEnumerable<string> Called => _spec.Uses.Select(use => use.Service).Concat(_spec.Listed).Select(name => Selector.TryParse(name, out var selector, out _) ? selector.Group.Length > 0 ? null : selector.Api : name).OfType<string>();
 
+    /// <summary>The full names of the services that its templates list, if they are in its horde.</summary>
+    public IEnumerable<string> Listed => _spec.Listed.Select(name => HordeNames.Qualify(Horde, Selector.Parse(name).Api));
+
     /// <summary>The services whose changed addresses replace its instances.</summary>
-    public IEnumerable<string> ReplacedAfter => _spec.HasChangeSignal || IsJob ? [] : _spec.Listed.Select(name => HordeNames.Qualify(Horde, Selector.Parse(name).Api));
+    public IEnumerable<string> ReplacedAfter => _spec.HasChangeSignal || IsJob ? [] : Listed;
 
     /// <summary>The statement as <c>crux plan</c> compares it.</summary>
     public IEnumerable<string> Lines =>

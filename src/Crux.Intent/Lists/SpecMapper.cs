@@ -19,7 +19,14 @@ internal sealed class SpecMapper(ManifestBinder binder)
     }
 
     /// <summary>Everything but the content of the files.</summary>
-    public InstanceSpec Map(ProgramSettings program, ListArtifact artifact) => new()
+    public InstanceSpec Map(ProgramSettings program, ListArtifact artifact)
+    {
+        var spec = MapProgram(program, artifact);
+        NetworkMapper.AddTo(spec, program);
+        return spec;
+    }
+
+    private InstanceSpec MapProgram(ProgramSettings program, ListArtifact artifact) => new()
     {
         Instance = artifact.Instance,
         Artifact = artifact.Checksum,

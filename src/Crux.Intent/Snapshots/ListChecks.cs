@@ -35,6 +35,20 @@ internal static class ListChecks
             select $"'{service.Name}' of the list '{service.List}' depends on '{other}', which no list runs.";
     }
 
+    /// <summary>One warning for each template that lists a service which has no address on its node.</summary>
+    public static IEnumerable<string> FindUnpublished(this IntentSnapshot intent, string horde = "")
+    {
+        var hidden = intent.Services.Where(service => service.Statement.Program.Network.IsPrivate && !service.Artifact.SelfRegistering)
+            .Where(service => service.Statement.Program.Network.Ports.All(port => port.Published is null))
+            .Select(service => service.Name).ToHashSet();
+        return
+            from service in intent.Services
+            where hidden.Count > 0 && service.Horde == horde
+            from other in service.Listed.Where(hidden.Contains).Distinct()
+            select $"A template of '{service.Name}' lists '{other}', which has a private network and publishes no port. "
+                + "Templates and DNS list only published ports. Add 'publish' to its port, or call it through 'uses'.";
+    }
+
     /// <summary>One warning for each port of <c>uses</c> that another service has as a fixed port.</summary>
     public static IEnumerable<string> FindPortClashes(this IntentSnapshot intent, string horde = "")
     {
@@ -43,6 +57,7 @@ internal static class ListChecks
         return
             from service in intent.Services
             where service.Horde == horde
+            where !service.Statement.Program.Network.IsPrivate
             from use in service.Statement.Program.Uses
             from owner in owners[use.Address.Port].Take(1)
             select $"'{service.Name}' uses {use.Address}, and {(ServiceNames.IsIn(horde, owner) ? $"'{owner}'" : "a service outside the horde")} has that port too. On a common node one of them may fail; give 'uses' another port.";

@@ -12,6 +12,9 @@ public sealed record ProgramSettings
     /// <summary>Named ports; the number 0 lets the node choose.</summary>
     public IReadOnlyList<(string Name, int Number)> Ports { get; init; } = [];
 
+    /// <summary>Its network.</summary>
+    public NetworkSettings Network { get; init; } = NetworkSettings.Default;
+
     /// <summary>The health check.</summary>
     public HealthCheck? Check { get; init; }
 
@@ -78,11 +81,13 @@ public sealed record ProgramSettings
     /// <summary>Whether the program is installed on the machines, so that nothing needs to be published.</summary>
     public bool IsInstalled => Image is null && Executable is ['/', ..];
 
-    /// <summary>The port numbers that the statement fixes.</summary>
+    /// <summary>The ports of the node whose numbers the statement fixes.</summary>
     public IEnumerable<int> FixedPorts
     {
         get
         {
+            if (Network.IsPrivate)
+                return Network.Ports.Select(port => port.Published ?? 0).Where(number => number > 0).Distinct();
             // The planner asks for each instance, and most have none, so that case allocates nothing.
             for (var place = 0; place < Ports.Count; place++)
             {

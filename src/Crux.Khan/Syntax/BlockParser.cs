@@ -6,7 +6,7 @@ namespace Crux.Khan.Syntax;
 /// <summary>Reads one <c>{ … }</c> block.</summary>
 internal sealed class BlockParser(TokenReader tokens, bool isJob)
 {
-    private const int MaxPorts = 16, MaxVariables = 256, MaxCores = 1_024, MaxRetries = 1_000;
+    private const int MaxVariables = 256, MaxCores = 1_024, MaxRetries = 1_000;
     private const long MinMemoryBytes = 4 << 20;
     private const long MinDiskBytes = 1 << 20;
     private const string RestartUnhealthy = "restart unhealthy";
@@ -16,15 +16,15 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
     public static readonly string[] Settings =
     [
         "exec", "args", "image", "port", "check", "env", "volume", "file", "on", "uses", "cpu", "memory", "disk", "restart", "retry", "stop",
-        "exclusive", "update", "deadline", "watch", "follow", "envoy",
+        "exclusive", "update", "deadline", "watch", "follow", "envoy", "network", "drain",
     ];
 
     private static readonly string[] CheckKinds = ["http", "tcp", "grpc", "exec"];
 
     private readonly ValueParser _values = new(tokens);
     private readonly ResourceParser _resources = new(tokens);
+    private readonly NetworkParser _network = new(tokens);
     private readonly HashSet<string> _seen = [];
-    private readonly List<string> _portNames = [];
     private ProgramSettings _program = new() { IsJob = isJob };
 
     /// <param name="isChecked">False skips the block of a statement that was refused as a whole.</param>
@@ -43,13 +43,14 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
             if (!isChecked || (!tokens.ReadLine(Setting) && tokens.Next.Is("{")))
                 tokens.Take();
         }
-        foreach (var use in _values.PortUses.Where(use => !_portNames.Contains(use.Text)))
+        foreach (var use in _values.PortUses.Where(use => !_network.PortNames.Contains(use.Text)))
         {
-            var meant = Spelling.Closest(use.Text, _portNames);
+            var meant = Spelling.Closest(use.Text, _network.PortNames);
             tokens.Report(use, $"The block declares no port {use.Quoted}.", meant is null ? $"Add a line: port {use.Text}" : $"Did you mean '{meant}'?");
         }
         foreach (var use in _values.VolumeUses.Where(use => _program.Volumes.All(volume => volume.Name != use.Text)))
             tokens.Report(use, $"The block declares no volume {use.Quoted}.", $"Add a line: volume {use.Text}");
+        _network.Check(_program, _values.PortUses);
         return _program;
     }
 
@@ -70,7 +71,9 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
         {
             "exec" => WithArguments(word, _program with { Executable = Executable() }),
             "args" => WithArguments(word, _program),
-            "port" => _program with { Ports = [.. _program.Ports, Port()] },
+            "port" => _network.Port(_program),
+            "network" => _network.Network(_program),
+            "drain" => _network.Drain(_program),
             "check" => _program with { Check = Check() },
             "env" => _program with { Environment = [.. _program.Environment, Variable()] },
             "cpu" => _program with { CpuMillis = Cpu() },
@@ -86,7 +89,7 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
             "volume" => _program with { Volumes = [.. _program.Volumes, _resources.Volume(_program)] },
             "file" => _program with { Files = [.. _program.Files, _resources.File(_program)] },
             "on" => _program with { ChangeSignal = _resources.OnChange() },
-            "uses" => _program with { Uses = [.. _program.Uses, _resources.Use(_program)] },
+            "uses" => _network.Use(_program),
             "retry" => _program with { Retries = _values.Whole(0, MaxRetries, "a number of retries", "retry 3") },
             "deadline" when isJob => _program with { RunLimit = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(30), "from 1s to 30d") },
             "deadline" => _program with { Update = _program.Update with { Deadline = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(1), "from 1s to 1d") } },
@@ -115,24 +118,6 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
         if (path.Contains(" -", StringComparison.Ordinal))
             throw new SyntaxException(token, "No shell splits this string, so all of it would be taken as the program's path.", $"Quote each argument by itself: {ExecExample}");
         return path;
-    }
-
-    private (string, int) Port()
-    {
-        const string Example = "port http, or for a fixed number: port http = 8080";
-        var name = tokens.Expect(TokenKind.Word, "a name for the port", Example);
-        if (name.Text.Length > NameRules.MaxLength || name.Text.Contains('.', StringComparison.Ordinal))
-            throw new SyntaxException(name, $"{name.Quoted} can't be the name of a port.", $"Use up to {NameRules.MaxLength} letters, digits, '-' and '_'.");
-        // Names that differ only so would share one CRUX_PORT_ variable.
-        if (_portNames.Exists(other => other.Replace('-', '_').Equals(name.Text.Replace('-', '_'), StringComparison.OrdinalIgnoreCase)))
-            throw new SyntaxException(name, $"The block already has a port {name.Quoted}.", "Rename or remove one of them.");
-        if (_portNames.Count == MaxPorts)
-            throw new SyntaxException(name, $"A service has at most {MaxPorts} ports.", "Remove some.");
-        _portNames.Add(name.Text);
-        var number = tokens.TryTake("=") || tokens.Next.Kind == TokenKind.Number ? _values.Whole(1, ushort.MaxValue, "a port number", Example) : 0;
-        if (_program.FixedPorts.Contains(number) || _program.Uses.Any(use => use.Address.Port == number))
-            throw new SyntaxException(name, $"The block already uses port {number}.", "Give each port its own number.");
-        return (name.Text, number);
     }
 
     private HealthCheck Check()

@@ -2,10 +2,10 @@ using Crux.Khan.Model;
 
 namespace Crux.Khan.Syntax;
 
-/// <summary>Reads the settings <c>image</c>, <c>volume</c>, <c>file</c>, <c>on change</c> and <c>uses</c>.</summary>
+/// <summary>Reads the settings <c>image</c>, <c>volume</c>, <c>file</c> and <c>on change</c>.</summary>
 internal sealed class ResourceParser(TokenReader tokens)
 {
-    private const int MaxOfAKind = 32, MaxPathLength = 200, FirstUnprivilegedPort = 1024, DigestDigits = 64;
+    private const int MaxOfAKind = 32, MaxPathLength = 200, DigestDigits = 64;
 
     private static readonly (string Name, int Number)[] Signals = [("HUP", 1), ("INT", 2), ("QUIT", 3), ("USR1", 10), ("USR2", 12), ("TERM", 15), ("WINCH", 28)];
 
@@ -67,33 +67,6 @@ internal sealed class ResourceParser(TokenReader tokens)
     public int Signal(string example) => Array.Find(Signals, signal => tokens.TryTake(signal.Name) || tokens.TryTake($"SIG{signal.Name}")).Number is > 0 and var number
         ? number
         : throw tokens.Unexpected($"a signal ({string.Join(", ", Signals.Select(signal => signal.Name))})", example);
-
-    public (string, NetAddress) Use(ProgramSettings program)
-    {
-        const string Example = "uses web1 as 127.0.0.1:8080";
-        var service = UsedService(Example);
-        tokens.Expect("as", Example);
-        var token = tokens.Next;
-        var text = token.Kind == TokenKind.String ? _values.PlainString("an address", Example) : tokens.Expect(TokenKind.Number, "an address and a port", Example).Text;
-        if (!NetAddress.TryParse(text, out var address) || address is not { IsV4: true, IsLoopback: true, Port: >= FirstUnprivilegedPort } || address.ToString() != text)
-            throw new SyntaxException(token, $"{token.Quoted} can't be the address of 'uses'.", $"Write an IPv4 loopback address and a port from {FirstUnprivilegedPort} up: {Example}");
-        DemandNew(token, "uses", program.Uses, it => it.Address == address);
-        return program.FixedPorts.Contains(address.Port)
-            ? throw new SyntaxException(token, $"The block already uses port {address.Port}.", "Give each port its own number.")
-            : (service, address);
-    }
-
-    // It stays a selector, which the node resolves for each connection.
-    private string UsedService(string example)
-    {
-        if (tokens.Next is { Kind: TokenKind.String } token)
-        {
-            return Selector.TryParse(_values.PlainString("a selector", example), out var selector, out _) && selector.Group.Length > 0 ? selector.ToString()
-                : throw new SyntaxException(token, $"{token.Quoted} names no service of another horde.", "Write \"crux://HORDE/API\", or a name without quotes.");
-        }
-        var (api, instance) = _values.ServiceName(example);
-        return HordeNames.LocalOf(instance?.ToString() ?? api);
-    }
 
     private static void DemandNew<T>(Token at, string setting, IReadOnlyList<T> earlier, Func<T, bool> conflicts)
     {

@@ -78,9 +78,12 @@ public readonly record struct LocalInterface(string Interface, NetAddress Addres
 
     private static bool IsForwarding(string name)
     {
+        const string Settings = "/proc/sys/net/ipv4/conf";
+        static bool IsOn(string card) => File.ReadAllText($"{Settings}/{card}/forwarding").StartsWith('1');
         try
         {
-            return File.ReadAllText($"/proc/sys/net/ipv4/conf/{name}/forwarding").StartsWith('1');
+            // For its private networks the launcher turns single interfaces on, and lets them route for nobody else.
+            return IsOn(name) && (IsOn("all") || Directory.GetDirectories(Settings, "crux????????").Length == 0);
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {

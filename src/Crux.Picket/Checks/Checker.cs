@@ -1,5 +1,6 @@
 using System.Net;
 using Crux.Picket.Linux;
+using Crux.Picket.Networks;
 using Crux.Picket.Protocol;
 
 namespace Crux.Picket.Checks;
@@ -23,7 +24,7 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
             var left = MinUptime - TimeSpan.FromMilliseconds(Libc.BootMs - instance.State.StartedBootMs);
             if (left > TimeSpan.Zero && !instance.Spec.SelfRegistering)
                 await Task.Delay(left, time, cancellationToken);
-            if (instance.State.Ports.Count == 0)
+            if (instance.State.Ports.Count == 0 || instance.Spec.PrivateNetwork)
             {
                 report(new CheckResult(HasPassed: true));
                 return;
@@ -44,6 +45,8 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
     private async Task<CheckResult> CheckAsync(InstanceView instance, CheckResult before, CancellationToken cancellationToken)
     {
         var result = await RunCheckAsync(instance, before, cancellationToken);
+        if (instance.Spec.PrivateNetwork)
+            return result;
         // Last, because a command that has passed may have been answered by the other program.
         var taken = instance.State.Ports.Values.Order().FirstOrDefault(port => _ports.IsTaken(instance.State, port));
         return taken == 0 ? result : before.After($"port {taken}: {OwnPorts.Taken}");
@@ -53,22 +56,34 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
     {
         if (instance.Spec.Check is not { Kind: not CheckKind.None } check)
             return before.After(null);
-        if (check.Kind != CheckKind.Exec)
-        {
-            var port = instance.State.Ports[check.Port];
-            var name = check.Kind switch { CheckKind.Http => $"http {check.Path}", CheckKind.Tcp => "tcp", _ => "grpc" };
-            var failure = await PortProbe.RunAsync(check, token => _ports.ConnectAsync(instance.State, port, token), cancellationToken);
-            return before.After(failure is null ? null : $"check {name} on port {port}: {failure}");
-        }
         try
         {
+            if (check.Kind != CheckKind.Exec)
+                return before.After(await ProbeAsync(instance, check, cancellationToken));
             await launcher.AskAsync(new Request { Check = instance.Spec.Id }, cancellationToken);
             return before.After(null);
         }
         catch (InstanceRefusedException problem)
         {
             // An unreachable launcher says nothing about the instance.
-            return problem.InnerException is null ? before.After($"check exec: {problem.Message}") : before;
+            return problem.InnerException is null ? before.After($"check {KindOf(check)}: {problem.Message}") : before;
         }
+    }
+
+    private static string KindOf(CheckSpec check) =>
+        check.Kind switch { CheckKind.Http => $"http {check.Path}", CheckKind.Tcp => "tcp", CheckKind.Grpc => "grpc", _ => "exec" };
+
+    private async Task<string?> ProbeAsync(InstanceView instance, CheckSpec check, CancellationToken cancellationToken)
+    {
+        var (spec, state) = (instance.Spec, instance.State);
+        var port = PortMap.Inside(spec, state.Ports)[check.Port];
+        // Before the check's time begins to run.
+        using var inside = state.Network is null ? null : (await InsideSockets.AskAsync(launcher.Folder, spec.Id, count: 1))[0];
+        var failure = await PortProbe.RunAsync(
+            check,
+            token => inside is null ? _ports.ConnectAsync(state, port, token) : InsideSockets.ConnectAsync(inside, state.Network!, port, token),
+            cancellationToken);
+        var advice = inside is not null && failure == PortProbe.Refused ? " (it must listen on all addresses, not only on 127.0.0.1)" : "";
+        return failure is null ? null : $"check {KindOf(check)} on port {port}: {failure}{advice}";
     }
 }

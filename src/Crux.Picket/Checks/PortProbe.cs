@@ -9,6 +9,8 @@ namespace Crux.Picket.Checks;
 /// <summary>Runs one TCP, HTTP or gRPC check against a port of this machine.</summary>
 internal static class PortProbe
 {
+    public const string Refused = "connection refused";
+
     /// <summary>Returns why the check failed, or null.</summary>
     public static async Task<string?> RunAsync(CheckSpec check, Func<CancellationToken, Task<Socket>> connect, CancellationToken cancellationToken)
     {
@@ -30,7 +32,7 @@ internal static class PortProbe
             return problem switch
             {
                 _ when limit.IsCancellationRequested => $"no answer within {CheckTimes.Timeout(check).TotalSeconds:0.#} s",
-                SocketException { SocketErrorCode: SocketError.ConnectionRefused } => "connection refused",
+                SocketException { SocketErrorCode: SocketError.ConnectionRefused } => Refused,
                 RpcException failed => $"gRPC status {failed.StatusCode}",
                 HttpRequestException failed => $"no valid HTTP response ({failed.HttpRequestError})",
                 _ => problem.Message,

@@ -2,6 +2,7 @@ using System.Globalization;
 using Crux.Node.Systems;
 using Crux.Picket.Launching;
 using Crux.Picket.Linux;
+using Crux.Picket.Networks;
 using Crux.Picket.Protocol;
 using Microsoft.Win32.SafeHandles;
 
@@ -36,8 +37,9 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
         if (!isolation.Mounts || !UserBlocks.AreAvailable)
             return "Containers need a launcher that runs as the machine's root. Run 'systemctl enable --now fulcrum-launcher'.";
         var first = int.Parse(File.ReadAllText($"/proc/sys/{PortSetting.Replace('.', '/')}"), CultureInfo.InvariantCulture);
-        return spec.Ports.FirstOrDefault(port => port.Number > 0 && port.Number < first) is { } low
-            ? $"A container can't listen on port {low.Number} here. Use a port from {first} up, or run 'sysctl {PortSetting}={low.Number}' on the node."
+        return spec.Ports.FirstOrDefault(port => !spec.PrivateNetwork && port.Number > 0 && port.Number < first) is { } low
+            ? $"A container can't listen on port {low.Number} here. Add 'network private', "
+                + $"use a port from {first} up, or run 'sysctl {PortSetting}={low.Number}' on the node."
             : null;
     }
 
@@ -58,10 +60,12 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
     }
 
     /// <summary>Returns the command that runs the container, passes signals on to it, and exits as it does.</summary>
-    public string[] PrepareRun(SafeFileHandle image, Invocation invocation, StandardStreams streams)
+    /// <param name="network">Its private network, which this thread has entered; null on the machine's.</param>
+    public string[] PrepareRun(SafeFileHandle image, Invocation invocation, StandardStreams streams, PrivateNetwork? network)
     {
         var spec = stored.Start.Spec;
-        using var users = UserNamespace.Create(stored.User, site.Isolation.Group);
+        using var users = network is null ? UserNamespace.Create(stored.User, site.Isolation.Group) : NetworkNamespace.OwnerOf(network.Handle);
+        IEnumerable<(string Source, string Target)> shared = network is null ? SharedPaths.Select(path => (path, path)) : NameFiles.Of(folder);
         var crun = Enter(users);
         var root = MountRoot(image, users);
         foreach (var file in spec.Files.Where(file => file.Path[0] == '/'))
@@ -71,10 +75,14 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
         (string, string, bool)[] binds =
         [
             (folder.Work, ContainerPaths.Work, true), (folder.Files, ContainerPaths.Files, false), (socketFolder, ContainerPaths.Node, false),
-            .. SharedPaths.Where(path => Libc.RealPath(path) is not null && spec.Files.All(file => file.Path != path)).Select(path => (path, path, false)),
+            .. shared.Where(it => Libc.RealPath(it.Source) is not null && spec.Files.All(file => file.Path != it.Target))
+                .Select(it => (it.Source, it.Target, false)),
             .. spec.Volumes.Select(volume => (site.Volumes.PathOf(VolumeId.Of(spec, volume)), ContainerPaths.Of(volume), true)),
         ];
-        File.WriteAllText(Path.Combine(Bundle, "config.json"), RuntimeConfig.Bundle(RuntimeConfig.Process(Load().Config, Load().User, invocation), root.Root, binds).ToJsonString());
+        var bundle = RuntimeConfig.Bundle(RuntimeConfig.Process(Load().Config, Load().User, invocation), root.Root, binds);
+        if (network is not null)
+            RuntimeConfig.AddPrivateNetwork(bundle, NetworkLayout.HostNameOf(spec));
+        File.WriteAllText(Path.Combine(Bundle, "config.json"), bundle.ToJsonString());
         return [.. crun, "run", "--bundle", Bundle, Name];
     }
 

@@ -49,6 +49,17 @@ internal static class RuntimeConfig
         ["linux"] = new JsonObject { ["namespaces"] = new JsonArray([.. Namespaces.Select(type => new JsonObject { ["type"] = type })]) },
     };
 
+    /// <summary>Gives the container a host name, and a <c>/sys</c> that shows its own interfaces.</summary>
+    public static void AddPrivateNetwork(JsonObject bundle, string hostName)
+    {
+        bundle["hostname"] = hostName;
+        bundle["linux"]!["namespaces"]!.AsArray().Add((JsonNode)new JsonObject { ["type"] = "uts" });
+        var mounts = bundle["mounts"]!.AsArray();
+        mounts.Insert(0, Mount("sysfs", "sysfs", "/sys", "nodev", "noexec", "ro"));
+        // Runtimes read their limits there.
+        mounts.Insert(1, Mount("bind", "/sys/fs/cgroup", "/sys/fs/cgroup", "rbind", "nodev", "ro"));
+    }
+
     private static JsonObject Mount(string type, string source, string target, params string[] options) =>
         new() { ["type"] = type, ["source"] = source, ["destination"] = target, ["options"] = Strings([.. options, "nosuid"]) };
 

@@ -8,7 +8,7 @@ using Crux.Services.Hordes;
 
 namespace Crux.Picket.Discovery;
 
-/// <summary>Follows the services that this node's instances list or use, and has the launcher render their files again.</summary>
+/// <summary>Follows the services that this node's instances list, and has the launcher render their files again.</summary>
 internal sealed class TemplateDriver(NodeContext node, StatusBoard board, LauncherLink launcher, PicketReporter reporter)
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1);
@@ -52,9 +52,9 @@ internal sealed class TemplateDriver(NodeContext node, StatusBoard board, Launch
             await using var timer = node.Clock.Time.CreateTimer(_ => changes.Writer.TryWrite(true), null, TimeSpan.Zero, LookPeriod);
             while (await changes.Reader.ReadAsync(stopping) && board.Current.Where(IsFollower).ToList() is { Count: > 0 } followers)
             {
-                watches.Follow([.. followers.SelectMany(it => it.View.Spec.Listed.Concat(it.View.Spec.Uses.Select(use => use.Service)).SelectMany(service => QueryOf(it.View.Spec, service).Candidates)).Select(it => it.ToString())]);
+                watches.Follow([.. followers.SelectMany(it => it.View.Spec.Listed.SelectMany(service => QueryOf(it.View.Spec, service).Candidates)).Select(it => it.ToString())]);
                 KeepOnly([.. followers.Select(it => it.Status.Id)]);
-                foreach (var instance in followers.Where(it => it.View.Spec.Listed.Count > 0 && TakesSignals(it)))
+                foreach (var instance in followers.Where(TakesSignals))
                     await RefreshAsync(instance.View.Spec, stopping);
             }
         }
@@ -78,7 +78,7 @@ internal sealed class TemplateDriver(NodeContext node, StatusBoard board, Launch
 
     private HordeQuery QueryOf(InstanceSpec spec, string service) => new(node.Facts.Group, HordeNames.HordeOf(spec.Instance), Selector.Parse(service));
 
-    private static bool IsFollower(TrackedInstance instance) => instance.Status.Phase != InstancePhase.Stopped && instance.View.Spec.Listed.Count + instance.View.Spec.Uses.Count > 0;
+    private static bool IsFollower(TrackedInstance instance) => instance.Status.Phase != InstancePhase.Stopped && instance.View.Spec.Listed.Count > 0;
 
     private static bool TakesSignals(TrackedInstance instance) =>
         instance.Status.Phase != InstancePhase.Starting || Libc.BootMs - instance.View.State.StartedBootMs > RenderTimes.StartTime.TotalMilliseconds;

@@ -1,5 +1,6 @@
 using Crux.Picket.Containers;
 using Crux.Picket.Linux;
+using Crux.Picket.Networks;
 using Crux.Picket.Protocol;
 using Google.Protobuf.Collections;
 
@@ -17,7 +18,9 @@ internal sealed class CommandLine(StoredSpec stored, InstanceFolder folder, stri
 
     /// <summary>The values of this instance's variables. A port may change between two runs.</summary>
     public Dictionary<string, string> Values =>
-        Variables(_spec, _spec.Image ? ContainerPaths.Work : folder.Work, stored.Start.NodeName, stored.Start.NodeAddress, stored.Ports, _spec.Image ? ContainerPaths.Of : pathOf);
+        Variables(_spec, _spec.Image ? ContainerPaths.Work : folder.Work, stored.Start.NodeName, stored.Start.NodeAddress, Ports, _spec.Image ? ContainerPaths.Of : pathOf);
+
+    private IDictionary<string, int> Ports => PortMap.Inside(_spec, stored.Ports);
 
     /// <summary>What <c>${…}</c> may stand for.</summary>
     public static Dictionary<string, string> Variables(InstanceSpec spec, string directory, string nodeName, string nodeAddress, IDictionary<string, int> ports, Func<VolumeSpec, string> pathOf) =>
@@ -90,8 +93,11 @@ internal sealed class CommandLine(StoredSpec stored, InstanceFolder folder, stri
             variables["DOTNET_ROOT"] = runtime.Root;
         if (artifact is not null)
             (variables["CRUX_ARTIFACT_DIR"], variables["CRUX__ARTIFACT"]) = (artifact, _spec.Artifact);
-        foreach (var (name, number) in stored.Ports)
+        foreach (var (name, number) in Ports)
             variables[PortVariable(name)] = $"{number}";
+        // The library registers the node's address with the port that it binds, so that port is published under the same number.
+        if (_spec.PrivateNetwork && stored.Ports.TryGetValue(PortMap.Library, out var library))
+            variables["CRUX__BIND"] = $"*:{library}";
         foreach (var variable in _spec.Environment)
             variables[variable.Name] = Expand(variable.Value);
         variables["CRUX__INSTANCEID"] = RegistryId.Of(stored.User, run);

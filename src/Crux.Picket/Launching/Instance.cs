@@ -21,6 +21,7 @@ internal sealed class Instance
     private readonly InstanceFiles _files;
     private readonly InstancePorts _ports;
     private readonly Action _changed;
+    private readonly HashSet<int> _drainedBy = [];
     private volatile ProcessTree? _tree;
     private volatile InstanceView _view = new();
     private (int? Status, KernelCounts Counts)? _exit;
@@ -69,6 +70,8 @@ internal sealed class Instance
         }
         if ((_tree = ProcessTree.Adopt(_state)) is not null)
             _log.Open(OwnUser);
+        if (_tree?.Main is { } main && _state.Network is not null)
+            _site.Networks.Adopt(Stored, _state.Network, main);
         ScrubIfStopped();
         Publish();
     }
@@ -100,10 +103,22 @@ internal sealed class Instance
         {
             if (_state.Phase is InstancePhase.Stopping or InstancePhase.Stopped)
                 return;
-            (_state.Phase, _state.DueBootMs) = (InstancePhase.Stopping, Libc.BootMs + Lifecycle.StopMsOf(Spec));
+            var now = Libc.BootMs;
+            _state.Phase = InstancePhase.Stopping;
             _state.Interrupted = isShutdown;
-            Save();
-            _tree?.Terminate();
+            _state.DrainDueBootMs = now + Lifecycle.DrainMsOf(Spec, LeaseMs, now);
+            if (!TryEndDrain(now))
+                Save();
+        }
+    }
+
+    /// <summary>Notes that a gateway has no connection to it left.</summary>
+    public void NoteDrained(int gateway)
+    {
+        lock (_gate)
+        {
+            if (_state.DrainDueBootMs > 0 && _drainedBy.Add(gateway))
+                TryEndDrain(Libc.BootMs);
         }
     }
 
@@ -184,11 +199,14 @@ internal sealed class Instance
                 _log.Pump();
                 _pumpAtMs = now + PauseMs;
             }
+            if (_state is { Phase: InstancePhase.Stopping, DrainDueBootMs: > 0 })
+                TryEndDrain(now);
             if (_tree is { } tree)
                 Supervise(tree, now, ready);
             if (_tree is null)
                 Advance(now);
             var due = _exit is not null ? now + PauseMs
+                : _state is { Phase: InstancePhase.Stopping, DrainDueBootMs: > 0 } ? _state.DrainDueBootMs
                 : _state.Phase is InstancePhase.Backoff or InstancePhase.Stopping ? Math.Max(_state.DueBootMs, now + PauseMs)
                 : long.MaxValue;
             if (_exit is null && _tree?.Main is { } main)
@@ -211,6 +229,18 @@ internal sealed class Instance
         return summary;
     }
 
+    // Sends the stop signal unless a gateway still has connections to it and may have. Only then does 'stop within' begin.
+    private bool TryEndDrain(long now)
+    {
+        if (_tree is not null && _exit is null && now < _state.DrainDueBootMs && !_drainedBy.IsSupersetOf(_site.Gateways.Pids))
+            return false;
+        _state.DrainDueBootMs = 0;
+        _state.DueBootMs = now + Lifecycle.StopMsOf(Spec);
+        Save();
+        _tree?.Terminate();
+        return true;
+    }
+
     private void Supervise(ProcessTree tree, long now, HashSet<int> ready)
     {
         // A descriptor's number may have been reused since the poll, so the handle is asked again.
@@ -218,10 +248,12 @@ internal sealed class Instance
             _exit = (tree.Main?.Reap(), tree.Cgroup.ReadCounts());
         if (_exit is not { } exit)
         {
-            if (_state.Phase == InstancePhase.Stopping && now >= _state.DueBootMs)
+            if (_state is { Phase: InstancePhase.Stopping, DrainDueBootMs: 0 } && now >= _state.DueBootMs)
                 tree.Kill();
             return;
         }
+        if (_state.Phase == InstancePhase.Stopping && (_state.DrainDueBootMs > 0 || (now < _state.DueBootMs && tree.TerminateOthers())))
+            return;
         if (tree.Kill() || !tree.Cgroup.TryRemove())
             return;
         _log.Pump(OutputLog.PipeBytes);
@@ -282,6 +314,7 @@ internal sealed class Instance
         {
             _log.Open(OwnUser);
             using var output = _log.OpenWriter();
+            _state.Network = _sandbox.PrepareNetwork();
             (_state.Stale, _state.StopSignal) = (false, _sandbox.StopSignal);
             var main = _sandbox.Start("main", _sandbox.Commands.Main(++_state.Runs), new(output), beside: null, process =>
             {

@@ -15,7 +15,8 @@ internal sealed class InstancePorts(LauncherSite site, StoredSpec stored, Instan
     public void Renew(InstanceState state)
     {
         var spec = stored.Start.Spec;
-        foreach (var port in spec.Ports)
+        // A private network holds its published ports all the time.
+        foreach (var port in spec.Ports.Where(_ => !spec.PrivateNetwork))
         {
             var old = stored.Ports[port.Name];
             var number = site.Ports.Renew(spec, port, IPAddress.Parse(stored.Start.NodeAddress), old);

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using Crux.Picket.Containers;
 using Crux.Picket.Linux;
+using Crux.Picket.Networks;
 using Crux.Picket.Protocol;
 
 namespace Crux.Picket.Launching;
@@ -92,6 +94,10 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
             throw new InstanceRefusedException($"This node has {MaxInstances} instances, which is the limit. Add nodes.");
         if (spec.Image && Container.FindObstacle(spec, site.Isolation) is { } obstacle)
             throw new InstanceRefusedException(obstacle);
+        if (LauncherFeatures.FindProblem(spec, site.Features) is { } missing)
+            throw new InstanceRefusedException(missing);
+        if (spec.PrivateNetwork && address.AddressFamily != AddressFamily.InterNetwork && PortMap.OnNode(spec).Count > 0)
+            throw new InstanceRefusedException("Ports are published on IPv4 only, and this node's address is IPv6. Use the machine's network.");
         _starting[spec.Id] = site.Artifacts.PathOf(spec);
         try
         {
@@ -123,12 +129,12 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
         changed();
     }
 
-    /// <summary>Releases the ports of a stopped instance.</summary>
+    /// <summary>Releases the ports and the network of a stopped instance.</summary>
     public void Release(Instance instance)
     {
         using var held = _ids.TryEnter(instance.Spec.Id);
         if (held is not null && Find(instance.Spec.Id) == instance)
-            _ports.Release(instance.Spec.Id);
+            Release(instance.Spec.Id);
     }
 
     /// <summary>Removes the stopped instances beyond <see cref="MaxStopped"/>.</summary>
@@ -148,6 +154,12 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     public bool TryRemoveFiles(Instance instance) => TryChange(instance, () => Array.ForEach(instance.Folder.Written, site.Trash.Add));
 
     public void SweepArtifacts() => site.Artifacts.Sweep(UsedArtifacts);
+
+    private void Release(string id)
+    {
+        site.Networks.Release(id);
+        _ports.Release(id);
+    }
 
     private bool TryChange(Instance instance, Action change)
     {
@@ -174,7 +186,7 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
             Forget(previous);
             previous = null;
         }
-        _ports.Release(spec.Id);
+        Release(spec.Id);
         Create(call, address, previous, announce);
         changed();
     }
@@ -238,7 +250,7 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
         }
         catch
         {
-            _ports.Release(call.Spec.Id);
+            Release(call.Spec.Id);
             created.ForEach(site.Volumes.Remove);
             if (previous is null)
             {
@@ -280,7 +292,7 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     private void Forget(Instance instance)
     {
         _instances.TryRemove(instance.Spec.Id, out _);
-        _ports.Release(instance.Spec.Id);
+        Release(instance.Spec.Id);
         changed();
         Discard(instance.Folder, instance.Stored.User);
     }

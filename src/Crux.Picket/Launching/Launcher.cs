@@ -1,4 +1,5 @@
 using Crux.Picket.Linux;
+using Crux.Picket.Networks;
 using Crux.Picket.Protocol;
 
 namespace Crux.Picket.Launching;
@@ -36,9 +37,16 @@ public static class Launcher
         site.Trash.Prepare();
         // Not disposed: threads that serve calls use it until the process exits.
         var supervisor = new Supervisor(site);
+        site.Gateways.Load();
         supervisor.Table.Load();
+        site.Networks.RemoveOrphans();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        Thread[] loops = [Background(() => supervisor.Leases.Run(ending.Token)), Background(() => supervisor.Run(ending.Token))];
+        Thread[] loops =
+        [
+            Background(() => supervisor.Leases.Run(ending.Token)), Background(() => supervisor.Run(ending.Token)),
+            Background(() => site.Networks.Run(supervisor.Changed, ending.Token)),
+            Background(() => site.Gateways.Run(supervisor.Changed, ending.Token)),
+        ];
         var server = new LauncherServer(site, supervisor);
         server.Start();
         log($"The launcher serves {folder} and has adopted {supervisor.Table.All.Count(instance => instance.Tree is not null)} running instances.");
@@ -46,8 +54,15 @@ public static class Launcher
         ending.Cancel();
         Array.ForEach(loops, loop => loop.Join());
         // Without the folder, no later launcher could find these processes.
-        if (!Directory.Exists(site.Instances))
+        var isOrphaned = !Directory.Exists(site.Instances);
+        if (isOrphaned)
+        {
             KillAll([.. supervisor.Table.All.Select(instance => instance.Tree).OfType<ProcessTree>()]);
+            supervisor.Table.All.ToList().ForEach(instance => site.Networks.Release(instance.Spec.Id));
+        }
+        if (isOrphaned || !supervisor.IsBusy)
+            site.Gateways.KillAll();
+        site.Networks.Maintain();
     }
 
     /// <summary>Stops all instances in the reverse order of their starts, with SIGTERM and then SIGKILL, and waits for them. The launcher then exits.</summary>
@@ -59,7 +74,7 @@ public static class Launcher
     }
 
     /// <summary>
-    /// Kills the launcher and all its instances and removes their cgroups, as a power loss would. Logs and artifacts stay.
+    /// Kills the launcher, its gateway and all its instances, and removes their cgroups, links and rules, as a power loss would. Logs and artifacts stay.
     /// Stop the node first, or it starts them again. It does nothing if the folder does not exist.
     /// </summary>
     /// <exception cref="IOException">A process did not exit.</exception>
@@ -81,6 +96,10 @@ public static class Launcher
             state.BootId = "";
             instance.WriteState(state);
         }
+        using var gateways = new GatewayKeeper(folder, 0, DotnetRuntime.Find(), _ => { });
+        gateways.Load();
+        gateways.KillAll();
+        new NetworkTable(Libc.RealPath(folder) ?? folder, _ => { }).RemoveOrphans();
     }
 
     /// <summary>The pid of the launcher that uses <paramref name="folder"/>; null if none runs.</summary>

@@ -22,11 +22,12 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
     private readonly KeyedLock _execRoles = new();
     private int _calls;
     private int _starts;
+    private int _gatewayWatches;
     private volatile bool _shuttingDown;
     private volatile bool _isShutDown;
 
-    /// <summary>Whether anybody is connected. A running node always is.</summary>
-    public bool HasClients => Volatile.Read(ref _calls) > 0;
+    /// <summary>Whether anybody is connected besides the gateways, which each have one watch. A running node always is.</summary>
+    public bool HasClients => Volatile.Read(ref _calls) > Volatile.Read(ref _gatewayWatches);
 
     /// <summary>Whether a shutdown has stopped all instances.</summary>
     public bool IsShutDown => _isShutDown;
@@ -91,7 +92,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
             if (credentials[1] != 0 && credentials[1] != site.NodeUser)
                 return;
             var request = Wire.ReadRequest(stream);
-            stream.Write(Wire.Frame(TryAnswer(request, stream)));
+            stream.Write(Wire.Frame(TryAnswer(request, stream, new Caller((int)credentials[0], credentials[2]))));
             _isShutDown |= request.Shutdown && _shuttingDown;
         }
         catch (Exception problem) when (problem is IOException or SocketException)
@@ -108,12 +109,12 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
         }
     }
 
-    private Reply TryAnswer(Request request, NetworkStream stream)
+    private Reply TryAnswer(Request request, NetworkStream stream, Caller caller)
     {
         try
         {
             return request.Version == Wire.Version
-                ? Answer(request, stream)
+                ? Answer(request, stream, caller)
                 : new() { Problem = $"The launcher speaks protocol version {Wire.Version}, not {request.Version}. Run 'systemctl restart fulcrum-launcher fulcrum'." };
         }
         catch (Exception problem) when (problem is not OutOfMemoryException)
@@ -131,13 +132,31 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
         _ => $"The launcher failed: {problem.Message}",
     };
 
-    private Reply Answer(Request request, NetworkStream stream)
+    private Reply Answer(Request request, NetworkStream stream, Caller caller)
     {
         switch (request.CallCase)
         {
+            case Request.CallOneofCase.Watch when site.Gateways.Pids.Contains(caller.Pid):
+                WatchAsGateway(stream);
+                break;
             case Request.CallOneofCase.Watch:
                 supervisor.Table.NoteNode();
+                // A node of release 0.2.0 needs the gateway's ports.
+                if (request.Level == 0)
+                    KeepGateway(null, caller);
                 Watch(stream);
+                break;
+            case Request.CallOneofCase.Gateway:
+                KeepGateway(request.Gateway.Program.Length > 0 ? request.Gateway : null, caller);
+                break;
+            case Request.CallOneofCase.Drained:
+                supervisor.Table.Find(request.Drained)?.NoteDrained(caller.Pid);
+                break;
+            case Request.CallOneofCase.Sockets:
+                LendSockets(request.Sockets, stream);
+                break;
+            case Request.CallOneofCase.OpenPorts:
+                site.Networks.Open(request.OpenPorts.Ports);
                 break;
             case Request.CallOneofCase.Start:
                 Start(request.Start, stream);
@@ -188,6 +207,40 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
         }
     }
 
+    private void KeepGateway(GatewayCall? call, Caller caller)
+    {
+        site.Gateways.Keep(call, caller.Group);
+        supervisor.Changed();
+    }
+
+    private void LendSockets(SocketsCall call, NetworkStream stream)
+    {
+        var network = site.Networks.Find(call.Id) ?? throw new InstanceRefusedException("the instance has no private network now");
+        if (call.Count > 0)
+            network.LendSockets(Math.Min(call.Count, Descriptors.Max), Send);
+        else
+            network.LendGatewaySockets(Send);
+
+        void Send(IReadOnlyList<SafeHandle> sockets)
+        {
+            stream.Write(Wire.Frame(new Reply { Descriptors = true }));
+            Descriptors.Send(stream.Socket, sockets);
+        }
+    }
+
+    private void WatchAsGateway(NetworkStream stream)
+    {
+        Interlocked.Increment(ref _gatewayWatches);
+        try
+        {
+            Watch(stream);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _gatewayWatches);
+        }
+    }
+
     // A watcher sends nothing, so a readable socket means that it has closed the connection.
     private void Watch(NetworkStream stream)
     {
@@ -215,8 +268,15 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
             foreach (var instance in byProcess[false].Concat(byProcess[true].Where(instance => due.Contains(instance.Spec.Id))))
                 instance.Stop(isShutdown: true);
             if (starts == 0 && !supervisor.IsBusy)
-                return;
+                break;
             supervisor.WaitForChange(seen, HangUpPeriod);
         }
+        // Before the answer, after which the package may be removed.
+        foreach (var instance in supervisor.Table.All)
+            site.Networks.Release(instance.Spec.Id);
+        site.Gateways.KillAll();
+        site.Networks.Maintain();
     }
+
+    private readonly record struct Caller(int Pid, uint Group);
 }

@@ -1,3 +1,6 @@
+using Crux.Picket.Networks;
+using Crux.Picket.Protocol;
+
 namespace Crux.Picket.Launching;
 
 /// <summary>What all parts of one launcher share.</summary>
@@ -13,6 +16,13 @@ internal sealed record LauncherSite(string Folder, uint NodeUser, Isolation Isol
     public Trash Trash { get; } = new(Path.Combine(Folder, "trash"));
 
     public PortPool Ports { get; } = PortPool.ForThisMachine(new PortLedger(Path.Combine(Folder, "ports1")));
+
+    public NetworkTable Networks { get; } = new(Folder, Log);
+
+    public GatewayKeeper Gateways { get; } = new(Folder, NodeUser, Runtime, Log);
+
+    /// <summary>Those of <see cref="LauncherFeatures"/> that this machine allows now.</summary>
+    public IReadOnlyCollection<string> Features => LauncherFeatures.Find(Isolation.Mounts);
 
     public static string VolumesIn(string folder) => Path.Combine(folder, "volumes");
 

@@ -24,6 +24,14 @@ internal static class Lifecycle
 
     public static int StopMsOf(InstanceSpec spec) => spec.StopWithinMs > 0 ? spec.StopWithinMs : DefaultStopMs;
 
+    /// <summary>How long open connections may delay the stop signal.</summary>
+    public static long DrainMsOf(InstanceSpec spec, long leaseMs, long now)
+    {
+        long wanted = spec.Ports.Count == 0 ? 0 : spec.HasDrainWithinMs ? spec.DrainWithinMs : StopMsOf(spec);
+        // The program must have time to stop in good order before its lease ends.
+        return spec.Exclusive ? Math.Clamp((leaseMs - LeaseTermMs - now) / 2, 0, wanted) : wanted;
+    }
+
     public static bool MayRun(InstanceSpec spec, long leaseMs, long now) => !spec.Exclusive || now < leaseMs - LeaseTermMs;
 
     /// <summary>Moves <paramref name="state"/> to the phase that follows the exit of all its processes.</summary>

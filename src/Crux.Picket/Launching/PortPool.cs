@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Crux.Picket.Linux;
+using Crux.Picket.Networks;
 
 namespace Crux.Picket.Launching;
 
@@ -46,13 +47,15 @@ internal sealed class PortPool(PortLedger ledger, int ephemeralFirst, int epheme
         var ports = new Dictionary<string, int>();
         lock (_gate)
         {
-            foreach (var port in spec.Ports.OrderBy(port => port.Number == 0))
+            foreach (var port in PortMap.OnNode(spec).OrderBy(port => port.Number == 0))
             {
                 var owner = OwnerOf(spec, port);
                 if (port.Number == 0 && previous?.TryGetValue(port.Name, out var old) == true && TryKeep(spec.Id, owner, address, old))
                     ports[port.Name] = Note(old, owner);
                 else if (port.Number == 0)
                     ports[port.Name] = Note(Choose(spec.Id, owner, address), owner);
+                else if (spec.PrivateNetwork && ports.ContainsValue(port.Number))
+                    ports[port.Name] = port.Number;
                 else if (IsFree(address, port.Number, reuse: true) && TryClaim(spec.Id, address, port.Number, chosen: false))
                     ports[port.Name] = Note(port.Number, owner);
                 else
@@ -87,7 +90,7 @@ internal sealed class PortPool(PortLedger ledger, int ephemeralFirst, int epheme
     /// <summary>Notes the ports of a stopped instance, which a launcher of an earlier release has not.</summary>
     public void Remember(InstanceSpec spec, IDictionary<string, int> ports)
     {
-        foreach (var port in spec.Ports.Where(port => ledger.OwnerOf(ports[port.Name]) is null))
+        foreach (var port in PortMap.OnNode(spec).Where(port => ledger.OwnerOf(ports[port.Name]) is null))
             Note(ports[port.Name], OwnerOf(spec, port));
     }
 
@@ -96,7 +99,7 @@ internal sealed class PortPool(PortLedger ledger, int ephemeralFirst, int epheme
     {
         lock (_gate)
         {
-            foreach (var port in spec.Ports)
+            foreach (var port in PortMap.OnNode(spec))
                 TryClaim(spec.Id, address, Note(ports[port.Name], OwnerOf(spec, port)), chosen: port.Number == 0);
         }
     }

@@ -12,6 +12,7 @@ namespace Crux.Picket.Launching;
 internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user, int stopSignal = 0)
 {
     private volatile bool _leaseEnded;
+    private bool _areOthersSignalled;
 
     public ProcessHandle? Main => main;
 
@@ -37,20 +38,39 @@ internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user
         members.ForEach(pid => Libc.Kill(pid, Libc.SigCont));
     }
 
+    /// <summary>After the main process has exited: sends the stop signal to the others, once. Returns whether any is alive.</summary>
+    /// <remarks>A wrapper script dies of the signal without passing it on.</remarks>
+    public bool TerminateOthers()
+    {
+        var members = Members();
+        if (!_areOthersSignalled)
+            members.ForEach(pid => Libc.Kill(pid, stopSignal > 0 ? stopSignal : Libc.SigTerm));
+        _areOthersSignalled = true;
+        return members.Count > 0;
+    }
+
     /// <summary>Sends SIGKILL to all. Returns whether any was still alive.</summary>
     public bool Kill()
     {
         main?.Signal(Libc.SigKill);
         if (cgroup.Exists)
             return cgroup.Kill();
-        // The kernel does not reuse a pid while a session of that number has members.
-        var members = user is { } own ? ProcessStat.Find((pid, _) => ProcessStat.RunsAs(pid, own))
-            : main is not null && (ProcessStat.Of(main.Pid)?.StartTicks ?? main.StartTicks) == main.StartTicks ? ProcessStat.Find((_, stat) => stat.Session == main.Pid)
-            : [];
+        var members = Members();
         members.ForEach(pid => Libc.Kill(pid, Libc.SigKill));
         return members.Count > 0;
     }
 
     /// <summary>Closes the handle of the main process.</summary>
     public void Close() => main?.Dispose();
+
+    private List<int> Members()
+    {
+        if (cgroup.Exists)
+            return cgroup.Members();
+        if (user is { } own)
+            return ProcessStat.Find((pid, _) => ProcessStat.RunsAs(pid, own));
+        // The kernel does not reuse a pid while a session of that number has members.
+        var isOwnSession = main is not null && (ProcessStat.Of(main.Pid)?.StartTicks ?? main.StartTicks) == main.StartTicks;
+        return isOwnSession ? ProcessStat.Find((_, stat) => stat.Session == main!.Pid) : [];
+    }
 }

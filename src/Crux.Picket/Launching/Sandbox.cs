@@ -2,6 +2,7 @@ using System.Text;
 using Crux.Node;
 using Crux.Picket.Containers;
 using Crux.Picket.Linux;
+using Crux.Picket.Networks;
 using Crux.Picket.Protocol;
 using Microsoft.Win32.SafeHandles;
 
@@ -45,6 +46,16 @@ internal sealed class Sandbox
     /// <summary>What asks the main process to stop; 0 for SIGTERM.</summary>
     public int StopSignal => _stored.Start.Spec.StopSignal is > 0 and var chosen ? chosen : _container?.Load().Config.StopSignal ?? 0;
 
+    /// <summary>Before the main process starts: makes its private network, unless an earlier run has. Null on the machine's network.</summary>
+    public NetworkState? PrepareNetwork()
+    {
+        if (!_stored.Start.Spec.PrivateNetwork)
+            return null;
+        var network = _site.Networks.Ensure(_stored, _site.Isolation.Group);
+        NameFiles.Write(_folder, _stored.Start.Spec, network.Address);
+        return network.State;
+    }
+
     /// <summary>Checks that the instance could run <paramref name="invocation"/>.</summary>
     /// <exception cref="InstanceRefusedException">It could not.</exception>
     public void Verify(Invocation invocation) => Inside(invocation, () => 0);
@@ -65,9 +76,14 @@ internal sealed class Sandbox
         string[] first = [Spawner.Tool("flock"), "--no-fork", "--shared", gatePath, link, "--no-new-privs"];
         // Out here, because the instance's view hides the images and the trash.
         using var image = beside is null ? _container?.Reset() : null;
-        var pid = Inside(invocation, () => _container is null
-            ? StartProgram(first, invocation, streams)
-            : Spawner.Start([.. first, "--", .. beside is null ? _container.PrepareRun(image!, invocation, streams) : _container.PrepareExec(beside, invocation)], [], streams));
+        var pid = Inside(invocation, () =>
+        {
+            var network = JoinNetwork();
+            if (_container is null)
+                return StartProgram(first, invocation, streams);
+            var crun = beside is null ? _container.PrepareRun(image!, invocation, streams, network) : _container.PrepareExec(beside, invocation);
+            return Spawner.Start([.. first, "--", .. crun], [], streams);
+        });
         ProcessHandle? process = null;
         try
         {
@@ -108,6 +124,19 @@ internal sealed class Sandbox
 
     private string PathOf(VolumeSpec volume) => _site.Volumes.PathOf(VolumeId.Of(_stored.Start.Spec, volume));
 
+    // On the thread that starts the process. Null on the machine's network.
+    private PrivateNetwork? JoinNetwork()
+    {
+        if (!_stored.Start.Spec.PrivateNetwork)
+            return null;
+        // Never fall back to the machine's network.
+        var network = _site.Networks.Find(_stored.Start.Spec.Id) ?? throw new IOException("The instance's private network is gone.");
+        NetworkNamespace.Join(network.Handle);
+        foreach (var (source, target) in NameFiles.Of(_folder).Where(file => _container is null && Path.Exists(file.Target)))
+            MountView.Cover(source, target);
+        return network;
+    }
+
     private int StartProgram(string[] first, Invocation invocation, StandardStreams streams)
     {
         // The first two programs run as root, so the instance's variables (think of LD_PRELOAD) travel under harmless names until env restores them.
@@ -127,7 +156,8 @@ internal sealed class Sandbox
     {
         if (!_site.Isolation.Users)
             return [];
-        var capabilities = _stored.Ports.Values.Any(port => port < FirstUnprivilegedPort) ? "-all,+net_bind_service" : "-all";
+        var hasLowPort = !_stored.Start.Spec.PrivateNetwork && _stored.Ports.Values.Any(port => port < FirstUnprivilegedPort);
+        var capabilities = hasLowPort ? "-all,+net_bind_service" : "-all";
         return [$"--reuid={_stored.User}", $"--regid={_stored.User}", $"--groups={_site.Isolation.Group}", $"--inh-caps={capabilities}", $"--ambient-caps={capabilities}"];
     }
 

@@ -23,7 +23,7 @@ internal static class SpecRules
             return problem;
         if (spec.Command.Count == 0)
             return "The instance has no command. Add an 'exec' line, or publish it with --exec.";
-        if (spec.CpuMillis < 0 || spec.MemoryBytes < 0 || spec.StopWithinMs < 0)
+        if (spec.CpuMillis < 0 || spec.MemoryBytes < 0 || spec.StopWithinMs < 0 || spec.DrainWithinMs < 0)
             return "The limits 'cpu', 'memory' and 'stop within' can't be negative.";
         if (spec.Environment.Any(variable => !IsVariableName(variable.Name)))
             return "The name of an environment variable needs letters, digits, '_', '.', ':' or '-', and must start with a letter or '_'.";
@@ -38,8 +38,8 @@ internal static class SpecRules
             return $"An instance may have {MaxOfAKind} each of volumes, files and 'uses'.";
         if (spec.ChangeSignal is < 0 or > MaxSignal || (spec.Image && spec.Artifact.Length == 0) || !spec.Listed.Concat(spec.Uses.Select(use => use.Service)).All(name => Selector.TryParse(name, out _, out _)))
             return "The instance's signal, its image or the name of another service is not valid.";
-        if (spec.Uses.Any(use => !NetAddress.TryParse(use.Address, out var address) || address is not { IsV4: true, IsLoopback: true, Port: > 0 }))
-            return "'uses' needs an IPv4 loopback address and a port.";
+        if (!spec.Uses.All(use => use.Name.Length == 0 ? IsLoopback(use.Address) : spec.PrivateNetwork && use.Address.Length == 0 && IsHostName(use.Name)))
+            return "'uses' needs an IPv4 loopback address and a port, or in a private network a host name.";
         if (spec.Volumes.Select(volume => VolumeId.Of(spec, volume)).Distinct().Count(id => VolumeId.TryParse(id.ToString(), out var read) && read == id) < spec.Volumes.Count)
             return "Each volume needs a name of its own, of letters, digits, '-' and '_'.";
         // For a process, a mount at a chosen path could replace a program that the launcher runs as root.
@@ -50,6 +50,12 @@ internal static class SpecRules
         bool IsInContainer(string path) => spec.Image && path is ['/', .. var rest] && IsInner(rest);
     }
 
+    // These two go into firewall rules and /etc/hosts.
+    private static bool IsLoopback(string text) =>
+        NetAddress.TryParse(text, out var address) && address is { IsV4: true, IsLoopback: true, Port: > 0 } && address.ToString() == text;
+
+    private static bool IsHostName(string name) => name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_' or '.');
+
     private static bool IsVariableName(string name) =>
         name.Length > 0 && (char.IsAsciiLetter(name[0]) || name[0] == '_') && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or ':' or '-');
 
@@ -59,6 +65,8 @@ internal static class SpecRules
             return $"An instance may have {MaxPorts} ports.";
         if (spec.Ports.Any(port => !NameRules.Holds(port.Name) || port.Number is < 0 or > ushort.MaxValue))
             return $"A port needs a name of {NameRules.InWords}, and a number up to {ushort.MaxValue}.";
+        if (spec.Ports.Any(port => port.Published is < 0 or > ushort.MaxValue || ((port.HasPublished || port.Udp) && !spec.PrivateNetwork)))
+            return $"'udp' and 'publish' need a private network, and a number up to {ushort.MaxValue}.";
         return spec.Ports.DistinctBy(port => CommandLine.PortVariable(port.Name)).Count() < spec.Ports.Count ? "Two ports have the same name. Rename one." : null;
     }
 

@@ -75,7 +75,9 @@ internal sealed class Supervisor : IDisposable
     {
         Revision = Revision,
         Instances = { Table.All.Select(instance => instance.View).OrderBy(view => view.Spec.Id, StringComparer.Ordinal) },
-        Warnings = { _site.Isolation.Warnings },
+        Warnings = { _site.Isolation.Warnings.Append(_site.Networks.Warning).OfType<string>() },
+        Features = { _site.Features },
+        HasGateway = _site.Gateways.IsWanted,
         Group = _site.Isolation.Group,
         Volumes = { _site.Volumes.All },
     };
@@ -86,7 +88,8 @@ internal sealed class Supervisor : IDisposable
         _alarm.Dispose();
     }
 
-    private void Changed()
+    /// <summary>Has a new snapshot sent, and makes the loops look at all instances.</summary>
+    public void Changed()
     {
         lock (_news)
         {

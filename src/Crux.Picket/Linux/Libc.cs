@@ -59,6 +59,14 @@ internal static unsafe partial class Libc
         return Statx(CurrentDirectory, path, 0, 0, status) == 0 ? (status[DeviceField], status[DeviceField + 1]) : null;
     }
 
+    public static ulong InodeOf(string path)
+    {
+        const int WantInode = 0x100, InodeField = 4;
+        var status = stackalloc ulong[32];
+        Demand(Statx(CurrentDirectory, path, 0, WantInode, (uint*)status), $"inspect {path}");
+        return status[InodeField];
+    }
+
     /// <summary>Changes the owner, of a symbolic link itself.</summary>
     public static void GiveTo(string path, uint user, uint group) => Demand(ChangeOwner(path, user, group), $"change the owner of {path}");
 

@@ -75,6 +75,16 @@ internal static class MountView
     /// <summary>Mounts the directory <paramref name="source"/>, opened in this namespace, at <paramref name="target"/>.</summary>
     public static void Attach(SafeFileHandle source, string target) => Libc.Demand(Libc.Mount(source.ProcPath(), target, null, Bind, null), $"mount {target}");
 
+    /// <summary>Mounts a file over another. If that is a symbolic link, the link is covered, so a change of its target does not matter.</summary>
+    public static unsafe void Cover(string source, string target)
+    {
+        const int MoveMount = 429, FromHandle = 4;
+        using var mount = UserNamespace.Detach(source);
+        byte none = 0;
+        fixed (byte* path = System.Text.Encoding.UTF8.GetBytes(target + '\0'))
+            Libc.Demand(Libc.Syscall(MoveMount, mount.Number(), (nint)(&none), Libc.CurrentDirectory, (nint)path, FromHandle), $"mount {target}");
+    }
+
     /// <summary>The topmost directory above <paramref name="path"/> that other users may not search; null if there is none.</summary>
     public static string? ClosedAncestor(string path)
     {

@@ -13,12 +13,17 @@ internal static unsafe class UserNamespace
     private const int EmptyPath = 0x1000, Clone = 1, FromHandle = 4, ToHandle = 0x40;
     private const long ReadOnly = 1, Mapped = 0x10_0000;
 
-    public static SafeFileHandle Create(uint firstUser, uint sharedGroup)
+    public static SafeFileHandle Create(uint firstUser, uint sharedGroup) => Create(firstUser, sharedGroup, "user");
+
+    /// <summary>Returns a new network namespace that belongs to a new user namespace, so that capabilities in that one apply to it.</summary>
+    public static SafeFileHandle CreateWithNetwork(uint firstUser, uint sharedGroup) => Create(firstUser, sharedGroup, "net");
+
+    private static SafeFileHandle Create(uint firstUser, uint sharedGroup, string kind)
     {
         // A process with threads can't create one, so a child does. Its echo shows that it has.
         var (input, output) = (Libc.CreatePipe(), Libc.CreatePipe());
         using SafeFileHandle inReader = input.Reader, inWriter = input.Writer, outReader = output.Reader, outWriter = output.Writer;
-        var pid = Spawner.Start([Spawner.Tool("unshare"), "--user", Spawner.Tool("cat")], [], new(outWriter, Input: inReader));
+        var pid = Spawner.Start([Spawner.Tool("unshare"), "--user", $"--{kind}", Spawner.Tool("cat")], [], new(outWriter, Input: inReader));
         try
         {
             outWriter.Dispose();
@@ -30,7 +35,7 @@ internal static unsafe class UserNamespace
             {
                 throw new IOException("Can't create a user namespace. Check 'sysctl user.max_user_namespaces'.");
             }
-            return Libc.Open($"/proc/{pid}/ns/user", Libc.ReadOnly);
+            return Libc.Open($"/proc/{pid}/ns/{kind}", Libc.ReadOnly);
         }
         finally
         {

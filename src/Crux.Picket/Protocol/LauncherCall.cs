@@ -16,6 +16,7 @@ internal sealed class LauncherCall(NetworkStream stream) : IAsyncDisposable
                 await socket.ConnectAsync(Wire.EndPoint(directory), cancellationToken);
             var stream = new NetworkStream(socket, ownsSocket: true);
             request.Version = Wire.Version;
+            request.Level = Wire.Level;
             await stream.WriteAsync(Wire.Frame(request), cancellationToken);
             return new LauncherCall(stream);
         }

@@ -12,6 +12,9 @@ internal static class Wire
     /// <summary>The version of the protocol and of the launcher's files. A new field does not change it.</summary>
     public const uint Version = 1;
 
+    /// <summary>What this build sends as <see cref="Request.Level"/>.</summary>
+    public const uint Level = 1;
+
     /// <summary>The size of the chunks in which artifacts and logs travel.</summary>
     public const int ChunkBytes = 64 * 1024;
 
@@ -24,7 +27,7 @@ internal static class Wire
     public const string SocketName = "launcher.sock";
 
     /// <summary>The launcher's socket in an open folder. The path is short enough for a socket, however long the folder's is.</summary>
-    public static UnixDomainSocketEndPoint EndPoint(SafeFileHandle folder) => new($"{folder.ProcPath()}/{SocketName}");
+    public static UnixDomainSocketEndPoint EndPoint(SafeFileHandle folder, string name = SocketName) => new($"{folder.ProcPath()}/{name}");
 
     public static byte[] Frame(IMessage message)
     {
@@ -35,13 +38,17 @@ internal static class Wire
     }
 
     /// <exception cref="IOException">The stream ends, or holds no such message.</exception>
-    public static Request ReadRequest(Stream stream)
+    public static Request ReadRequest(Stream stream) => Read(Request.Parser, stream, MaxRequestBytes);
+
+    /// <exception cref="IOException">The stream ends, or holds no such message.</exception>
+    public static T Read<T>(MessageParser<T> parser, Stream stream, int maxBytes)
+        where T : IMessage<T>
     {
         var head = new byte[sizeof(int)];
         stream.ReadExactly(head);
-        var body = new byte[LengthOf(head, MaxRequestBytes)];
+        var body = new byte[LengthOf(head, maxBytes)];
         stream.ReadExactly(body);
-        return Request.Parser.ParseFrom(body);
+        return parser.ParseFrom(body);
     }
 
     /// <exception cref="IOException">The stream ends, or holds no such message.</exception>

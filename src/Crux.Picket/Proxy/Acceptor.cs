@@ -13,24 +13,17 @@ public sealed class Acceptor : IDisposable
 
     /// <summary>Listens.</summary>
     /// <exception cref="SocketException">The address is in use, or needs privileges.</exception>
-    public Acceptor(IPEndPoint address)
+    public Acceptor(IPEndPoint address) : this(Listen(address))
     {
-        _socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            _socket.Bind(address);
-            _socket.Listen();
-            Address = (IPEndPoint)_socket.LocalEndPoint!;
-        }
-        catch
-        {
-            _socket.Dispose();
-            throw;
-        }
     }
 
+    internal Acceptor(Socket listener) => _socket = listener;
+
     /// <summary>Where it listens.</summary>
-    public IPEndPoint Address { get; }
+    public IPEndPoint Address => field ??= (IPEndPoint)_socket.LocalEndPoint!;
+
+    /// <summary>Gets 1 when a connection is accepted, and -1 when it has ended.</summary>
+    internal Action<int>? Counted { get; init; }
 
     /// <summary>Accepts until it is disposed or cancelled. Open connections go on after that. One beyond <paramref name="maxOpen"/> is reset.</summary>
     public async Task RunAsync(int maxOpen, Func<Socket, Task> serve, CancellationToken cancellationToken)
@@ -40,6 +33,7 @@ public sealed class Acceptor : IDisposable
             try
             {
                 var connection = await _socket.AcceptAsync(cancellationToken);
+                Counted?.Invoke(1);
                 _ = Task.Run(() => ServeAsync(connection, maxOpen, serve), CancellationToken.None);
             }
             catch (ObjectDisposedException)
@@ -57,6 +51,23 @@ public sealed class Acceptor : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _socket.Dispose();
 
+    /// <exception cref="SocketException">The address is in use, or needs privileges.</exception>
+    internal static Socket Listen(IPEndPoint address)
+    {
+        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            socket.Bind(address);
+            socket.Listen();
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
     private async Task ServeAsync(Socket connection, int maxOpen, Func<Socket, Task> serve)
     {
         try
@@ -73,6 +84,7 @@ public sealed class Acceptor : IDisposable
             Interlocked.Decrement(ref _open);
             // Does nothing if it was closed in good order.
             connection.Close(timeout: 0);
+            Counted?.Invoke(-1);
         }
     }
 }

@@ -6,10 +6,13 @@ using Grpc.Core;
 namespace Crux.Picket.Proxy;
 
 /// <summary>One side of a proxied TCP connection. Its two directions end separately.</summary>
-public abstract class ConnectionEnd
+public abstract class ConnectionEnd : IDisposable
 {
     /// <summary>A direction holds such a buffer only while data moves.</summary>
     internal const int BufferBytes = 128 << 10;
+
+    /// <summary>Raised when it is disposed.</summary>
+    internal event Action? Ended;
 
     /// <summary>Whether a connection failed in one of the ways that a network allows.</summary>
     public static bool IsBreak(Exception problem) => problem is IOException or SocketException or AuthenticationException or RpcException or OperationCanceledException or InvalidOperationException;
@@ -40,6 +43,20 @@ public abstract class ConnectionEnd
 
     /// <summary>Ends both directions so that the peer sees an error.</summary>
     public virtual void Reset()
+    {
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        // First, so that nobody resets what it has given back.
+        Interlocked.Exchange(ref Ended, null)?.Invoke();
+        Close();
+        GC.SuppressFinalize(this);
+    }
+
+    /// <summary>Frees what it holds.</summary>
+    protected virtual void Close()
     {
     }
 

@@ -1,28 +1,51 @@
+using Crux.Node.Systems;
+using Crux.Picket.Gateway;
+using Crux.Picket.Protocol;
 using Crux.Services.Hordes;
 using Grpc.Core;
 
 namespace Crux.Picket.Proxy;
 
-/// <summary>Serves <c>crux connect</c>.</summary>
-internal sealed class ProxyDeskService(Dialer dialer) : ProxyDesk.ProxyDeskBase
+/// <summary>Serves <c>crux connect</c>, through the node's gateway.</summary>
+internal sealed class ProxyDeskService(NodeContext node, GatewayDriver gateway) : ProxyDesk.ProxyDeskBase
 {
     /// <summary>The name by which the trust rules know these connections.</summary>
     private const string Caller = "crux-connect";
 
-    public override async Task Connect(IAsyncStreamReader<ConnectionPart> requestStream, IServerStreamWriter<ConnectionPart> responseStream, ServerCallContext context)
+    public override async Task Connect(
+        IAsyncStreamReader<ConnectionPart> requestStream, IServerStreamWriter<ConnectionPart> responseStream, ServerCallContext context)
     {
-        if (!Selector.TryParse(await requestStream.MoveNext(context.CancellationToken) ? requestStream.Current.Name : "", out var service, out var invalid))
+        var cancellationToken = context.CancellationToken;
+        if (!Selector.TryParse(await requestStream.MoveNext(cancellationToken) ? requestStream.Current.Name : "", out var service, out var invalid))
             throw new RpcException(new Status(StatusCode.InvalidArgument, invalid));
         try
         {
-            var (end, entry) = await dialer.OpenAsync(CallerHorde.Qualify(context, Caller), service, context.CancellationToken);
-            using var target = end;
-            await responseStream.WriteAsync(new ConnectionPart { Name = $"{entry.Instance} on {entry.NodeName}" }, context.CancellationToken);
-            await new CallEnd(requestStream, responseStream).JoinAsync(target, context.CancellationToken);
+            var call = await PrepareAsync(CallerHorde.Qualify(context, Caller), service, cancellationToken);
+            await using var stream = await gateway.Folder.TryConnectAsync(GatewayFolder.GatewaySocket, cancellationToken)
+                ?? throw new IOException("The node's gateway is restarting. Try again.");
+            await stream.WriteAsync(Wire.Frame(new LocalCall { Version = GatewayFolder.Version, Connect = call }), cancellationToken);
+            var reply = await Wire.ReadAsync(ConnectReply.Parser, stream, GatewayFolder.MaxMessageBytes, cancellationToken);
+            if (reply.Problem.Length > 0)
+                throw new IOException(reply.Problem);
+            await responseStream.WriteAsync(new ConnectionPart { Name = reply.Name }, cancellationToken);
+            using var target = new FramedEnd(new SocketEnd(stream.Socket));
+            using var source = new CallEnd(requestStream, responseStream);
+            await source.JoinAsync(target, cancellationToken);
         }
-        catch (Exception problem) when (problem is IOException or InvalidOperationException)
+        catch (Exception problem) when (problem is IOException or InvalidOperationException or InstanceRefusedException)
         {
             throw new RpcException(new Status(StatusCode.FailedPrecondition, problem.Message));
         }
+    }
+
+    private async Task<ConnectCall> PrepareAsync(string caller, Selector service, CancellationToken cancellationToken)
+    {
+        var horde = HordeNames.HordeOf(caller);
+        var answer = await new HordeQuery(node.Facts.Group, horde, service).FindAsync(node.Reeve, cancellationToken);
+        // A mistyped name starts no gateway.
+        if (answer.Ranked.Offered.IsEmpty)
+            throw new IOException($"No instance of {service.Name} serves. See 'crux lookup {service.Name}'.");
+        await gateway.DemandAsync(cancellationToken);
+        return new() { Caller = caller, Route = Routes.Of(horde, service.ToString(), answer, node.Facts.Id) };
     }
 }

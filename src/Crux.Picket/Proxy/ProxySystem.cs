@@ -5,72 +5,47 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Crux.Picket.Proxy;
 
-/// <summary>Carries the TCP connections of <c>uses</c> and <c>crux connect</c> over mutual TLS. It listens nowhere until one of them is used.</summary>
-public sealed class ProxySystem : INodeSystem, IDisposable
+/// <summary>The daemon's side of the gateway, which carries <c>uses</c> and <c>crux connect</c>. None runs until something needs it.</summary>
+public sealed class ProxySystem : INodeSystem
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
-
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly PicketSystem _picket;
-    private readonly ConnectionGate _gate;
-    private readonly Dialer _dialer;
-    private readonly TunnelServer _tunnels;
-    private readonly UsePorts _ports;
+    private readonly NodeContext _node;
+    private readonly GatewayDriver _gateway;
+    private readonly OpenPortsDriver _ports;
 
     /// <summary>Makes the system, after picket.</summary>
     public ProxySystem(NodeContext node)
     {
-        var key = new TunnelKey();
-        _picket = node.Get<PicketSystem>();
-        _gate = new ConnectionGate(node, _picket.Board);
-        (_dialer, _tunnels) = (new Dialer(node, key, _gate), new TunnelServer(node, key, _gate, _stopping.Token));
-        _ports = new UsePorts(_picket, _dialer, new PicketReporter(node.Loggers.CreateLogger("Crux.Picket")), _stopping.Token);
-        _picket.Starting = _ports.Reserve;
+        var picket = node.Get<PicketSystem>();
+        _node = node;
+        _gateway = new GatewayDriver(node, picket, new PicketReporter(node.Loggers.CreateLogger("Crux.Picket")));
+        _ports = new OpenPortsDriver(node, picket);
+        picket.Starting = _gateway.ReserveAsync;
     }
 
     /// <inheritdoc/>
     public IReadOnlyList<Google.Protobuf.Reflection.ServiceDescriptor> OperatorServices => [ProxyDesk.Descriptor];
 
     /// <inheritdoc/>
-    public IEnumerable<string> Warnings => _ports.Problems.Values;
+    public IEnumerable<string> Warnings => _gateway.Warnings;
 
     /// <inheritdoc/>
-    public void AddServices(IServiceCollection services) => services.AddSingleton(_tunnels).AddSingleton(_dialer);
+    public void AddServices(IServiceCollection services) =>
+        services.AddSingleton(new ProxyDeskService(_node, _gateway)).AddSingleton(new ProxyPeersService(_node, _gateway));
 
     /// <inheritdoc/>
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<ProxyDeskService>();
 
     /// <inheritdoc/>
-    public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<TunnelServer>();
+    public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<ProxyPeersService>();
 
     /// <inheritdoc/>
     public async Task RunAsync(CancellationToken stopping)
     {
-        try
-        {
-            await await Task.WhenAny(_gate.RunAsync(stopping), FollowInstancesAsync(stopping));
-        }
-        finally
-        {
-            await _stopping.CancelAsync();
-            _ports.Dispose();
-            _tunnels.Dispose();
-        }
-    }
-
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        _dialer.Dispose();
-        _stopping.Dispose();
-    }
-
-    private async Task FollowInstancesAsync(CancellationToken stopping)
-    {
-        await foreach (var _ in _picket.Board.WatchAsync(stopping))
-        {
-            for (_ports.Update(); _ports.Problems.Count > 0; _ports.Update())
-                await Task.Delay(RetryDelay, stopping);
-        }
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        Task[] loops = [_gateway.RunAsync(ending.Token), _ports.RunAsync(ending.Token)];
+        var first = await Task.WhenAny(loops);
+        await ending.CancelAsync();
+        await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first;
     }
 }

@@ -4,28 +4,27 @@ using System.Net.Sockets;
 namespace Crux.Picket.Proxy;
 
 /// <summary>A TCP connection, with or without TLS. It owns its socket.</summary>
-public sealed class SocketEnd(Socket socket) : ConnectionEnd, IDisposable
+public sealed class SocketEnd(Socket socket) : ConnectionEnd
 {
     private const int KeepAliveSeconds = 60;
 
     private RecordStream? _records;
     private SslStream? _tls;
-
-    internal event Action? Disposed;
+    private long _usedMs = Environment.TickCount64;
+    private volatile bool _awaitsAnswer;
 
     internal Socket Socket => socket;
+
+    internal SslStream Tls => _tls ?? throw new InvalidOperationException("The connection has no TLS.");
+
+    /// <summary>Whether the other side has ended its direction.</summary>
+    internal bool HasPeerEnded { get; private set; }
 
     /// <inheritdoc/>
     public override void Reset() => socket.Close(timeout: 0);
 
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        _tls?.Dispose();
-        _records?.Dispose();
-        socket.Dispose();
-        Disposed?.Invoke();
-    }
+    /// <summary>Whether the other side has sent last, and nothing has moved since.</summary>
+    internal bool IsIdleFor(TimeSpan time) => !_awaitsAnswer && Environment.TickCount64 - Volatile.Read(ref _usedMs) >= time.TotalMilliseconds;
 
     /// <summary>Puts TLS on the connected socket. The caller does the handshake.</summary>
     internal SslStream Encrypt()
@@ -36,8 +35,8 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd, IDisposable
         return _tls = new SslStream(_records = new RecordStream(socket));
     }
 
-    /// <inheritdoc/>
-    protected override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+    /// <summary>As <see cref="ConnectionEnd.ReadAsync"/>.</summary>
+    internal async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         if (_tls is null)
             return await socket.ReceiveAsync(buffer, cancellationToken);
@@ -48,19 +47,57 @@ public sealed class SocketEnd(Socket socket) : ConnectionEnd, IDisposable
         return total;
     }
 
+    /// <summary>Sends both, under TLS with one system call.</summary>
+    internal async ValueTask SendAsync(ReadOnlyMemory<byte> head, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    {
+        if (_tls is null)
+        {
+            while (!head.IsEmpty)
+                head = head[await socket.SendAsync(head, cancellationToken)..];
+            while (!data.IsEmpty)
+                data = data[await socket.SendAsync(data, cancellationToken)..];
+            return;
+        }
+        _records!.BeginBatch();
+        if (!head.IsEmpty)
+            await _tls.WriteAsync(head, cancellationToken);
+        if (!data.IsEmpty)
+            await _tls.WriteAsync(data, cancellationToken);
+        await _records.SendBatchAsync(cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    protected override void Close()
+    {
+        _tls?.Dispose();
+        _records?.Dispose();
+        socket.Dispose();
+    }
+
+    /// <inheritdoc/>
+    protected override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        var count = await ReceiveAsync(buffer, cancellationToken);
+        HasPeerEnded = count == 0 && !buffer.IsEmpty;
+        NoteUse(awaitsAnswer: false);
+        return count;
+    }
+
     /// <inheritdoc/>
     protected override async ValueTask WriteAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
-        if (_tls is not null)
-        {
-            _records!.BeginBatch();
-            await (data.IsEmpty ? new ValueTask(_tls.ShutdownAsync()) : _tls.WriteAsync(data, cancellationToken));
-            await _records.SendBatchAsync(cancellationToken);
-            return;
-        }
-        if (data.IsEmpty)
+        NoteUse(awaitsAnswer: true);
+        if (!data.IsEmpty)
+            await SendAsync(default, data, cancellationToken);
+        else if (_tls is not null)
+            await _tls.ShutdownAsync();
+        else
             socket.Shutdown(SocketShutdown.Send);
-        while (!data.IsEmpty)
-            data = data[await socket.SendAsync(data, cancellationToken)..];
+    }
+
+    private void NoteUse(bool awaitsAnswer)
+    {
+        _awaitsAnswer = awaitsAnswer;
+        Volatile.Write(ref _usedMs, Environment.TickCount64);
     }
 }

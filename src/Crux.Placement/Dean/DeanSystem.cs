@@ -76,6 +76,8 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
             var attributes = (await node.Orders.LookAsync(cancellationToken)).Attributes.ToDictionary();
             if (PicketSystem.HasContainerRuntime)
                 attributes[ImageRules.RuntimeAttribute] = "installed";
+            if (node.Get<IPicket>() is PicketSystem { HasPrivateNetworks: true })
+                attributes[NetworkMapper.Attribute] = "possible";
             _attributes = attributes;
         }
         catch (InvalidOperationException)

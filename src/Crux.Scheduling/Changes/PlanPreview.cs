@@ -66,7 +66,7 @@ internal sealed class PlanPreview
         {
             Nodes = (uint)table.Nodes.Count,
             LostNodes = { isLost[true].Select(node => node.Name).Order(StringComparer.Ordinal) },
-            Warnings = { _intent.FindDanglingNames(Horde), _intent.FindPortClashes(Horde), misfits },
+            Warnings = { _intent.FindDanglingNames(Horde), _intent.FindPortClashes(Horde), _intent.FindUnpublished(Horde), misfits },
             Admission = AdmissionPreview.Judge(_situation, Horde, _list, _request.Revert, nodes),
             ListsRevision = _intent.ListsLock,
             Stops = { verdicts.Select(verdict => verdict.Stop).OfType<UnreplacedStop>() },

@@ -76,7 +76,8 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
         var heldPorts = leaving.SelectMany(status => status.Ports.Values).ToHashSet();
         var starts = wanted.Values
             .Where(instance => !live.ContainsKey(instance.Spec.Id) && (!_starts.TryGetValue(instance.Spec.Id, out var attempt) || attempt.RetryAt <= now))
-            .Where(instance => !instance.Spec.Ports.Any(port => heldPorts.Contains(port.Number)) && FindUnmet(instance) is null)
+            .Where(instance => !instance.Spec.Ports.Any(port => heldPorts.Contains(instance.Spec.PrivateNetwork ? port.Published : port.Number)))
+            .Where(instance => FindUnmet(instance) is null)
             .Where(instance => !instance.Spec.Job || !ReferenceEquals(Share, _fromDisk))
             .Where(instance => instance.Spec.Volumes.Count == 0 || !leaving.Exists(status => status.Index == instance.Spec.Index && ServiceNames.ApiOf(status.Instance) == instance.Assignment?.Service))
             .Select(instance => instance.Spec).ToList();

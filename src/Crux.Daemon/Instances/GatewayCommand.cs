@@ -1,0 +1,33 @@
+using System.CommandLine;
+using Crux.Picket.Gateway;
+
+namespace Crux.Daemon.Instances;
+
+/// <summary><c>fulcrum gateway</c>: what the launcher starts to carry the connections of <c>uses</c>.</summary>
+internal static class GatewayCommand
+{
+    public static Command Create()
+    {
+        var launcher = new Option<string>("--launcher") { Description = "The launcher's folder.", HelpName = "DIRECTORY", Required = true };
+        var folder = new Option<string>("--folder") { Description = "The node's folder for its gateway.", HelpName = "DIRECTORY", Required = true };
+        var command = new Command("gateway", "Carries the connections of 'uses' and 'crux connect'. The launcher starts it when the node needs it.")
+        {
+            launcher, folder,
+        };
+        command.Hidden = true;
+        command.SetAction(async (parsed, asked) =>
+        {
+            try
+            {
+                await GatewayHost.RunAsync(parsed.GetRequiredValue(launcher), parsed.GetRequiredValue(folder), isSupervised: true, asked);
+                return ExitCode.Ok;
+            }
+            catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or OperationCanceledException)
+            {
+                await parsed.InvocationConfiguration.Error.WriteLineAsync($"{DateTimeOffset.UtcNow:u} {problem.Message}");
+                return ExitCode.Refused;
+            }
+        });
+        return command;
+    }
+}

@@ -1,0 +1,35 @@
+using Crux.Khan.Model;
+using Crux.Picket;
+
+namespace Crux.Intent.Lists;
+
+/// <summary>Maps what a block says about its network.</summary>
+internal static class NetworkMapper
+{
+    /// <summary>The attribute that a dean reports if its launcher can make private networks.</summary>
+    public const string Attribute = "private-networks";
+
+    private static readonly NodeSet Capable = new NodeSet.Label(Attribute)
+    {
+        Text = "'network private' needs nft and a launcher of release 0.3.0 that may make network namespaces",
+    };
+
+    public static IReadOnlyList<NodeSet> NeedsOf(ProgramSettings program) => program.Network.IsPrivate ? [Capable] : [];
+
+    /// <summary>Sets only what the block says, so that the digest of a released list stays the same.</summary>
+    public static void AddTo(InstanceSpec spec, ProgramSettings program)
+    {
+        var network = program.Network;
+        spec.PrivateNetwork = network.IsPrivate;
+        spec.Uses.AddRange(network.Names.Select(use => new UseSpec { Service = use.Service, Name = use.Name }));
+        if (network.DrainWithin is { } time)
+            spec.DrainWithinMs = (int)time.TotalMilliseconds;
+        foreach (var options in network.Ports)
+        {
+            var port = spec.Ports.First(it => it.Name == options.Name);
+            port.Udp = options.IsUdp;
+            if (options.Published is { } number)
+                port.Published = number;
+        }
+    }
+}

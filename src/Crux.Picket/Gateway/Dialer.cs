@@ -1,0 +1,83 @@
+using System.Collections.Concurrent;
+using Crux.Picket.Linux;
+using Crux.Picket.Proxy;
+using Crux.Protos;
+using Grpc.Core;
+
+namespace Crux.Picket.Gateway;
+
+/// <summary>Opens a connection to the best instance of a service, and tries the next if that fails.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tunnels, CallerIdentity identity, OpenConnections open)
+{
+    /// <summary>With more, all are forgotten and tried again.</summary>
+    private const int MaxGone = 4_096;
+
+    private static readonly TimeSpan AttemptLimit = TimeSpan.FromSeconds(10);
+
+    private readonly ConcurrentDictionary<(string Node, string Entry), bool> _gone = [];
+
+    /// <param name="port">The port that the caller has called by name; 0 for the instance's first.</param>
+    /// <exception cref="IOException">No instance can be reached; the message says why.</exception>
+    public async Task<(ConnectionEnd End, RouteEntry Entry)> OpenAsync(string caller, Route route, int port, CancellationToken cancellationToken)
+    {
+        string? first = null;
+        foreach (var entry in Routes.InOrderOfTrying(route, entry => _gone.ContainsKey((entry.Node, entry.Id)), Random.Shared, Libc.BootMs))
+        {
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            limit.CancelAfter(AttemptLimit);
+            try
+            {
+                return (await OpenAsync(caller, entry, port, limit.Token), entry);
+            }
+            catch (Exception problem) when (ConnectionEnd.IsBreak(problem) && !cancellationToken.IsCancellationRequested)
+            {
+                var reason = limit.IsCancellationRequested ? "It did not answer in time." : (problem as RpcException)?.Status.Detail ?? problem.Message;
+                if (entry.VanishedBootMs == 0)
+                    first ??= $"{entry.Instance} on {entry.NodeName}: {reason}";
+                if (problem is InstanceGoneException)
+                    NoteGone(entry);
+            }
+        }
+        var name = Selector.Parse(route.Service).Name;
+        throw new IOException(first ?? $"No instance of {name} serves. See 'crux lookup {name}'.");
+    }
+
+    private void NoteGone(RouteEntry entry)
+    {
+        if (_gone.Count >= MaxGone)
+            _gone.Clear();
+        _gone[(entry.Node, entry.Id)] = true;
+    }
+
+    private async Task<ConnectionEnd> OpenAsync(string caller, RouteEntry entry, int port, CancellationToken cancellationToken)
+    {
+        var facts = node.Facts;
+        if (!facts.IsTrusted(entry.Node, Libc.BootMs))
+            throw new IOException("Its node has left the flock.");
+        if (!entry.KeyHash.IsEmpty)
+            return await OpenDirectAsync(caller, entry, cancellationToken);
+        var request = new TunnelRequest
+        {
+            Version = TunnelKey.Version,
+            Caller = caller,
+            Entry = entry.Id,
+            Instance = entry.Instance,
+            Port = port,
+            Reusable = true,
+        };
+        return entry.Node == facts.State.Node
+            ? await gate.OpenAsync(entry.Node, facts.Address, request, cancellationToken)
+            : await tunnels.OpenAsync(entry, request, cancellationToken);
+    }
+
+    // A service with the Crux library has its own TLS and its own rules.
+    private async Task<SocketEnd> OpenDirectAsync(string caller, RouteEntry entry, CancellationToken cancellationToken)
+    {
+        _ = NetAddress.TryParse(entry.Address, out var address);
+        IdentityStatement? statement = null;
+        var end = await Outbound.ConnectAsync(
+            node.Facts.Address, address, async tls => statement = await identity.AuthenticateAsync(tls, caller, entry, cancellationToken), cancellationToken);
+        return open.Watch(end, entry.Node, address, facts => !ConnectionRules.IsRevoked(facts, entry.Node, statement!));
+    }
+}

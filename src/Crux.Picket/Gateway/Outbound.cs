@@ -1,0 +1,48 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using Crux.Picket.Proxy;
+
+namespace Crux.Picket.Gateway;
+
+/// <summary>Opens TLS connections from the node's address.</summary>
+internal static class Outbound
+{
+    public static readonly TimeSpan ReachLimit = TimeSpan.FromSeconds(2);
+
+    private const int BindWithoutPort = 24;
+
+    /// <param name="greet">Does the handshake.</param>
+    /// <exception cref="IOException">With an inner <see cref="OperationCanceledException"/> if the machine does not answer.</exception>
+    public static async Task<SocketEnd> ConnectAsync(NetAddress own, NetAddress address, Func<SslStream, Task> greet, CancellationToken cancellationToken)
+    {
+        var end = new SocketEnd(new Socket(address.Family, SocketType.Stream, ProtocolType.Tcp));
+        try
+        {
+            // The other node knows this one by its address. Without the option, each closed tunnel would hold a local port for a minute.
+            end.Socket.SetRawSocketOption((int)SocketOptionLevel.IP, BindWithoutPort, BitConverter.GetBytes(1));
+            end.Socket.Bind(own.WithPort(0).ToEndPoint());
+            await ReachAsync(end.Socket, address, cancellationToken);
+            await greet(end.Encrypt());
+            return end;
+        }
+        catch
+        {
+            end.Dispose();
+            throw;
+        }
+    }
+
+    private static async Task ReachAsync(Socket socket, NetAddress address, CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(ReachLimit);
+        try
+        {
+            await socket.ConnectAsync(address.ToEndPoint(), limit.Token);
+        }
+        catch (Exception problem) when (problem is SocketException or OperationCanceledException)
+        {
+            throw new IOException($"TCP {address} can't be reached. Check that machine and its firewall.", problem);
+        }
+    }
+}

@@ -1,0 +1,43 @@
+namespace Crux.Picket.Networks;
+
+/// <summary>The firewall inside a private network. It holds whatever happens to the node's rules. It does no IO.</summary>
+internal static class InsideRules
+{
+    private const string ToGateway = $"tproxy ip to {NetworkLayout.Resolver}:";
+
+    /// <summary>The rules use no connection tracking, so they cost next to nothing for each connection.</summary>
+    public static string Script(InstanceSpec spec, IDictionary<string, int> assigned)
+    {
+        const string Resolver = NetworkLayout.Resolver;
+        const int Gateway = NetworkLayout.GatewayPort;
+        var published = PortMap.Published(spec, assigned).Where(port => !port.IsUdp);
+        var closed = spec.Ports.Where(port => port is { Udp: true, HasPublished: false }).Select(port => PortMap.Inside(spec, assigned, port));
+        var addresses = spec.Uses.Where(use => use.Address.Length > 0).Select(use => use.Address.Split(':'));
+        return $$"""
+            table inet crux {
+              chain to_gateway {
+                type filter hook prerouting priority -150
+                iif != lo accept
+                ip daddr {{NetworkLayout.NameRange}} meta l4proto tcp {{ToGateway}}{{Gateway}} accept
+                ip daddr {{Resolver}} tcp dport 53 {{ToGateway}}{{Gateway}} accept
+                {{Lines(addresses.Select(it => $"ip daddr {it[0]} tcp dport {it[1]} {ToGateway}{Gateway} accept"))}}
+              }
+              chain resolver {
+                type filter hook output priority -300
+                ip daddr {{Resolver}} udp dport 53 udp dport set {{Gateway}}
+                ip saddr {{Resolver}} udp sport {{Gateway}} udp sport set 53
+              }
+              chain from_outside {
+                type filter hook input priority 0
+                iifname != "{{Links.Inner}}" accept
+                {{Lines(published.Select(port => $"tcp dport {port.Inside} accept"))}}
+                tcp flags & (syn | ack) == syn reject with tcp reset
+                {{Lines(closed.Select(port => $"udp dport {port} drop"))}}
+              }
+            }
+
+            """;
+    }
+
+    private static string Lines(IEnumerable<string> rules) => string.Join('\n', rules);
+}

@@ -1,0 +1,27 @@
+using Crux.Picket.Networks;
+
+namespace Crux.Picket.Protocol;
+
+/// <summary>What a launcher may lack. An older one would ignore the fields of a spec that it does not know, so the node asks first.</summary>
+internal static class LauncherFeatures
+{
+    public const string Gateway = "gateway", PrivateNetwork = "private-network";
+
+    /// <summary>What a launcher of this build can do with the rights of this process.</summary>
+    /// <param name="isIsolating">Whether it gives instances their own uids and mounts.</param>
+    public static List<string> Find(bool isIsolating)
+    {
+        List<string> features = [Gateway];
+        if (isIsolating && NetworkTable.IsPossible)
+            features.Add(PrivateNetwork);
+        return features;
+    }
+
+    /// <summary>Why a launcher with these features can't run the spec; null if it can.</summary>
+    public static string? FindProblem(InstanceSpec spec, IReadOnlyCollection<string> features)
+    {
+        if (spec.PrivateNetwork && !features.Contains(PrivateNetwork))
+            return "'network private' needs the program nft, and a launcher of release 0.3.0 that runs as root. See docs/networks.md.";
+        return null;
+    }
+}

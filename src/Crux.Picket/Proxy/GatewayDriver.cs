@@ -1,0 +1,235 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using System.Threading.Channels;
+using Crux.Node.Systems;
+using Crux.Picket.Discovery;
+using Crux.Picket.Gateway;
+using Crux.Picket.Launching;
+using Crux.Picket.Linux;
+
+namespace Crux.Picket.Proxy;
+
+/// <summary>Keeps a gateway running while the node needs one, and tells it the routes, the rules and the members.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class GatewayDriver
+{
+    /// <summary>So long the gateway stays after the last request for it.</summary>
+    private const int LingerMs = 60_000;
+
+    /// <summary>A gateway that is away for longer gets a warning.</summary>
+    private const int PatienceMs = 15_000;
+
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1), StartLimit = TimeSpan.FromSeconds(30);
+
+    private readonly NodeContext _node;
+    private readonly PicketSystem _picket;
+    private readonly GatewayLinks _links;
+    private readonly GatewayStarter _starter;
+    private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
+    private readonly ConcurrentDictionary<NodeId, TunnelCaller> _callers = [];
+    private readonly ConcurrentDictionary<StartingInstance, bool> _starting = [];
+    private long _serial, _wantedUntilMs, _seenMs = long.MaxValue;
+    private volatile string? _failure;
+
+    public GatewayDriver(NodeContext node, PicketSystem picket, PicketReporter reporter)
+    {
+        _node = node;
+        _picket = picket;
+        Folder = new(Path.Combine(Path.GetFullPath(node.FlockDirectory), "gateway"));
+        States = new(node);
+        _links = new(node, reporter);
+        _starter = new(picket, Folder);
+    }
+
+    public GatewayFolder Folder { get; }
+
+    public GatewayStates States { get; }
+
+    public IEnumerable<string> Warnings
+    {
+        get
+        {
+            if (_failure is not null || Libc.BootMs - Volatile.Read(ref _seenMs) > PatienceMs)
+                yield return NotRunning;
+            if (_starter.IsInside)
+                yield return "The launcher is of release 0.2.0, so a restart of fulcrum breaks the connections of 'uses'. Upgrade the package.";
+            foreach (var address in _links.IsConnected ? _links.Listening.Taken : [])
+                yield return HostUses.Taken(address);
+        }
+    }
+
+    private string NotRunning => "The gateway is not running, so 'uses' and the names of private networks fail. "
+        + (_failure ?? $"Read {GatewayKeeper.LogIn(_picket.Link.Folder)}.");
+
+    private IEnumerable<(InstanceSpec Spec, uint User)> Instances => _starting.Keys.Select(it => (it.Spec, it.User))
+        .Concat(_picket.Board.Current.Where(it => it.Status.Phase != InstancePhase.Stopped).Select(it => (it.View.Spec, it.View.State.User)));
+
+    // Other nodes call its ports without asking again, so a gateway that has been started stays for them.
+    private bool IsWanted => Libc.BootMs < Volatile.Read(ref _wantedUntilMs) || Instances.Any(
+        it => it.Spec.PrivateNetwork || it.Spec.Uses.Count > 0 || (it.Spec.Ports.Count > 0 && (_picket.Last.HasGateway || _starter.IsInside)));
+
+    public Task RunAsync(CancellationToken stopping) => UntilFirstEndsAsync([token => SignalAsync(_picket.Board.WatchAsync(token)), KeepAsync], stopping);
+
+    /// <summary>Has the ports of an instance opened before it starts. They stay open at least until the result is disposed.</summary>
+    /// <exception cref="InstanceRefusedException">A port is in use, or the gateway does not start.</exception>
+    public async Task<IDisposable?> ReserveAsync(InstanceSpec spec, uint user, CancellationToken cancellationToken)
+    {
+        if (spec.Uses.Count == 0 && !spec.PrivateNetwork)
+            return null;
+        var starting = new StartingInstance(this, spec, user);
+        _starting[starting] = true;
+        _changes.Writer.TryWrite(true);
+        try
+        {
+            // In a private network, connections wait for the gateway.
+            var taken = spec.PrivateNetwork ? [] : (await DemandAsync(cancellationToken)).Taken;
+            var problem = HostUses.FindProblem(ListHostUses([(spec, user)]), ListHostUses(Instances), taken);
+            return problem is null ? starting : throw new InstanceRefusedException(problem);
+        }
+        catch
+        {
+            starting.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Lets another node's gateway open tunnels. Returns the answer for it; null if another node has that key.</summary>
+    /// <exception cref="InstanceRefusedException">The gateway does not start.</exception>
+    public async Task<Introduction?> AdmitAsync(Member member, Google.Protobuf.ByteString pin, CancellationToken cancellationToken)
+    {
+        lock (_callers)
+        {
+            if (_callers.Any(it => it.Key != member.Id && it.Value.Pin == pin))
+                return null;
+            _callers[member.Id] = new() { Node = member.Id.ToString(), Pin = pin, Host = member.Address.WithPort(0).ToString() };
+        }
+        var listening = await DemandAsync(cancellationToken);
+        return new() { Pin = _links.Pin, Port = listening.TunnelPort, Level = TunnelKey.Level };
+    }
+
+    /// <summary>Waits until a gateway runs, and has acted on all that this node knows now.</summary>
+    /// <exception cref="InstanceRefusedException">It does not start.</exception>
+    public async Task<OpenListeners> DemandAsync(CancellationToken cancellationToken)
+    {
+        Volatile.Write(ref _wantedUntilMs, Libc.BootMs + LingerMs);
+        var serial = Interlocked.Increment(ref _serial);
+        _changes.Writer.TryWrite(true);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(StartLimit);
+        try
+        {
+            return await _links.WhenAsync(serial, limit.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new InstanceRefusedException(NotRunning);
+        }
+    }
+
+    private static async Task UntilFirstEndsAsync(Func<CancellationToken, Task>[] loops, CancellationToken cancellationToken)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var running = Array.ConvertAll(loops, loop => loop(ending.Token));
+        var first = await Task.WhenAny(running);
+        await ending.CancelAsync();
+        await Task.WhenAll(running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first;
+    }
+
+    private List<HostUse> ListHostUses(IEnumerable<(InstanceSpec Spec, uint User)> instances) =>
+        HostUses.Of(instances.Select(it => (it.Spec, _picket.Last.Group != 0 ? it.User : Libc.EffectiveUser())));
+
+    private async Task SignalAsync<T>(IAsyncEnumerable<T> changes)
+    {
+        await foreach (var _ in changes)
+            _changes.Writer.TryWrite(true);
+    }
+
+    private async Task KeepAsync(CancellationToken stopping)
+    {
+        // Before that, it would seem that no instance needs the running gateway.
+        await _picket.Board.WatchAsync(stopping).AnyAsync(stopping);
+        for (; ; await _changes.Reader.ReadAsync(stopping))
+        {
+            while (IsWanted)
+                await ServeAsync(stopping);
+            _failure = null;
+            Volatile.Write(ref _seenMs, long.MaxValue);
+            _callers.Clear();
+            await _starter.RetireAsync(stopping);
+        }
+    }
+
+    // Returns when the gateway is no longer wanted.
+    private async Task ServeAsync(CancellationToken stopping)
+    {
+        Socket listener;
+        try
+        {
+            Directory.CreateDirectory(Folder.Root, Modes.Private);
+            _links.Pin = TunnelKey.Prepare(Folder, renew: !_picket.Last.HasGateway && _picket.Link.Losses == 0 && _links.Pin.IsEmpty);
+            listener = Folder.Listen(GatewayFolder.NodeSocket);
+            _failure = null;
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or SocketException)
+        {
+            _failure = problem.Message;
+            await Task.Delay(LookPeriod, stopping);
+            return;
+        }
+        Volatile.Write(ref _seenMs, Libc.BootMs);
+        await UntilFirstEndsAsync(
+            [
+                token => _links.RunAsync(listener, token), _starter.RunAsync, PublishAsync, LoadHordesAsync,
+                token => SignalAsync(_node.View.WatchAsync(token)), token => SignalAsync(_node.Rules.WatchAsync(token)),
+            ],
+            stopping);
+    }
+
+    private async Task PublishAsync(CancellationToken cancellationToken)
+    {
+        using var watches = new ServiceWatches(_node.Reeve, () => _changes.Writer.TryWrite(true));
+        await using var timer = _node.Clock.Time.CreateTimer(_ => _changes.Writer.TryWrite(true), null, LookPeriod, LookPeriod);
+        for (; IsWanted; await _changes.Reader.ReadAsync(cancellationToken))
+        {
+            // First, so that the state has all that was asked for with this serial.
+            var serial = Volatile.Read(ref _serial);
+            var instances = Instances.ToList();
+            var used = instances.SelectMany(it => it.Spec.Uses.Select(use => (Horde: HordeNames.HordeOf(it.Spec.Instance), use.Service))).ToHashSet();
+            watches.Follow([.. used.SelectMany(it => States.QueryOf(it.Horde, it.Service).Candidates).Select(selector => selector.ToString())]);
+            var state = await States.ComposeAsync(used, cancellationToken);
+            state.Serial = serial;
+            state.HostUses.AddRange(ListHostUses(instances));
+            state.Callers.AddRange(_callers.Values);
+            _links.Publish(state);
+            if (_links.IsConnected)
+                Volatile.Write(ref _seenMs, Libc.BootMs);
+        }
+    }
+
+    // A horde's peers are part of its rules, and a node reads them only when it needs them.
+    private async Task LoadHordesAsync(CancellationToken cancellationToken)
+    {
+        await _picket.Board.WatchAsync(cancellationToken)
+            .AnyAsync(instances => instances.Any(it => HordeNames.HordeOf(it.View.Spec.Instance).Length > 0), cancellationToken);
+        while (_node.Operators.Hordes is { } hordes && _node.Rules.Current.Peers is null)
+        {
+            await hordes.LoadAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(LookPeriod, cancellationToken);
+        }
+        await Task.Delay(Timeout.InfiniteTimeSpan, cancellationToken);
+    }
+
+    private sealed class StartingInstance(GatewayDriver driver, InstanceSpec spec, uint user) : IDisposable
+    {
+        public InstanceSpec Spec => spec;
+
+        public uint User => user;
+
+        public void Dispose()
+        {
+            driver._starting.TryRemove(this, out _);
+            driver._changes.Writer.TryWrite(true);
+        }
+    }
+}

@@ -1,0 +1,75 @@
+using Crux.Picket.Gateway;
+using Crux.Picket.Protocol;
+
+namespace Crux.Picket.Proxy;
+
+/// <summary>Has the launcher run a gateway of this daemon's build. With a launcher of release 0.2.0, it runs one in this process.</summary>
+/// <remarks>Not thread-safe.</remarks>
+internal sealed class GatewayStarter(PicketSystem picket, GatewayFolder folder)
+{
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
+
+    private readonly GatewayCall _call = new()
+    {
+        Program = Path.Combine(AppContext.BaseDirectory, "fulcrum"),
+        // A single-file build has no other files, and an upgrade of the package keeps the path.
+        Build = $"{Node.RunningBuild.Version} {typeof(GatewayStarter).Module.ModuleVersionId}",
+        Folder = folder.Root,
+    };
+
+    private Task? _inside;
+
+    /// <summary>Whether the gateway runs in this process.</summary>
+    public bool IsInside => _inside is { IsCompleted: false };
+
+    /// <summary>Keeps a gateway running until it is cancelled. One that the launcher has started then stays.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        picket.Link.Demand();
+        try
+        {
+            for (int? askedAfter = null; ; await Task.Delay(Period, cancellationToken))
+            {
+                var losses = picket.Link.Losses;
+                if ((askedAfter != losses || !(picket.Last.HasGateway || IsInside)) && await TryStartAsync(cancellationToken))
+                    askedAfter = losses;
+            }
+        }
+        finally
+        {
+            await (_inside ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Lets the gateway exit with its last connection.</summary>
+    public async Task RetireAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (picket.Last.HasGateway)
+                await picket.Link.WhenAsync((await picket.Link.AskAsync(new Request { Gateway = new() }, cancellationToken)).Revision, cancellationToken);
+        }
+        catch (InstanceRefusedException)
+        {
+            // The next snapshot still shows it, so this is called again.
+        }
+    }
+
+    private async Task<bool> TryStartAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await picket.Link.WhenAsync(1, cancellationToken);
+            if (picket.Last.Features.Contains(LauncherFeatures.Gateway))
+                await picket.Link.AskAsync(new Request { Gateway = _call }, cancellationToken);
+            else if (!IsInside)
+                _inside = GatewayHost.RunAsync(picket.Link.Folder, folder.Root, isSupervised: false, cancellationToken);
+            return true;
+        }
+        catch (InstanceRefusedException)
+        {
+            // Picket warns of a launcher that does not answer.
+            return false;
+        }
+    }
+}

@@ -1,0 +1,139 @@
+using Crux.Picket.Gateway;
+using Crux.Picket.Launching;
+using Crux.Picket.Networks;
+using Google.Protobuf;
+using static Crux.Picket.Tests.Lab.Specs;
+
+namespace Crux.Picket.Tests;
+
+/// <summary>The decisions about private networks and routes. The networks themselves are tested on real daemons.</summary>
+public sealed class NetworkRulesTests
+{
+    private static readonly Dictionary<string, int> Assigned = new() { ["web"] = 8080, ["any"] = 21_007 };
+
+    private static InstanceSpec Private => Sleeper("a").With(it => it.MergeFrom(new InstanceSpec
+    {
+        PrivateNetwork = true,
+        Ports =
+        {
+            new PortSpec { Name = "stats", Number = 8125, Udp = true }, new PortSpec { Name = "web", Number = 80, Published = 8080 },
+            new PortSpec { Name = "any", Published = 0 }, new PortSpec { Name = "free" }, new PortSpec { Name = "clash", Number = 20_003 },
+        },
+        Uses = { new UseSpec { Service = "db1", Name = "db" }, new UseSpec { Service = "mq1", Address = "127.0.0.1:9000" } },
+    }));
+
+    [Fact]
+    public void Only_published_ports_are_on_the_node_and_the_gateway_reaches_only_declared_ones()
+    {
+        Assert.Equal(["web 8080", "any 0"], PortMap.OnNode(Private).Select(port => $"{port.Name} {port.Number}"));
+        Assert.Equal([8125, 80, 21_007, 20_004, 20_003], PortMap.Inside(Private, Assigned).Values);
+        Assert.Equal(8080, PortMap.Listed(Private, Assigned));
+        Assert.Equal([80, 80, 21_007, null, null], ((int[])[0, 80, 21_007, 8125, 8080]).Select(port => PortMap.Reached(Private, Assigned, port)));
+
+        // Nobody can know the number that a node has chosen.
+        Assert.Equal(21_000, PortMap.Reached(Sleeper("b").WithPort(), new Dictionary<string, int> { ["http"] = 21_000 }, 80));
+    }
+
+    [Fact]
+    public void The_names_of_uses_replace_the_machines_and_no_text_of_a_spec_gets_into_a_rule()
+    {
+        var hosts = NetworkLayout.Hosts(Private, "box", "10.207.0.2", ["127.0.1.1\tbox.lan BOX", "10.0.0.9 DB # old", "10.0.0.8 nas"]);
+        Assert.Equal("127.0.0.1 localhost\n127.77.0.1 db\n10.207.0.2 box\n10.0.0.8 nas\n", hosts);
+        Assert.Equal("nameserver 127.0.0.11\nsearch lan\n", NetworkLayout.ResolverSettings(["nameserver 127.0.0.53", "search lan", "# x"]));
+
+        Assert.Null(SpecRules.FindProblem(Private));
+        Assert.NotNull(SpecRules.FindProblem(Private.With(it => it.Uses[0].Name = "db\n1.2.3.4 bank")));
+        Assert.NotNull(SpecRules.FindProblem(Private.With(it => it.Uses[1].Address = "127.0.0.1:9000 accept")));
+        Assert.NotNull(SpecRules.FindProblem(Private.With(it => it.PrivateNetwork = false)));
+    }
+
+    [Theory]
+    [InlineData("eth0 00000000 0100000A 0003 0 0 0 00000000", false)]
+    [InlineData("tun0 00000000 00000000 0001 0 0 0 00000080", false)]
+    [InlineData("crux0acf0002 0200CF0A 00000000 0005 0 0 0 FFFFFFFF", false)]
+    [InlineData("eth0 0010CF0A 00000000 0001 0 0 0 00FFFFFF", false)]
+    [InlineData("eth0 000FCF0A 00000000 0001 0 0 0 00FFFFFF", true)]
+    [InlineData("tun0 0000000A 00000000 0001 0 0 0 000000FF", true)]
+    public void A_range_conflicts_with_the_routes_that_overlap_it_but_not_with_a_default_route(string route, bool conflicts)
+    {
+        Assert.Null(InstanceRange.TryParse(InstanceRange.Default, out var range));
+        Assert.Equal(conflicts, range.FindConflict([route]) is not null);
+    }
+
+    [Theory]
+    [InlineData("10.207.0.0")]
+    [InlineData("10.0.0.0/8")]
+    [InlineData("127.5.0.0/20")]
+    [InlineData("fd00::/20")]
+    public void A_range_that_cannot_work_is_refused(string text) => Assert.Contains("such as", InstanceRange.TryParse(text, out _));
+
+    [Fact]
+    public void Dropped_connections_are_a_warning_until_one_passes()
+    {
+        var watch = new DropWatch();
+        bool Sees(int offered, int passed, long nowMs)
+        {
+            watch.Observe($"counter outbound_offered {{\n packets {offered} bytes 0 }} counter outbound_passed {{ packets {passed} bytes 0 }}", nowMs);
+            return watch.SeesDrops;
+        }
+
+        Assert.Equal([false, false, true, true, false], [Sees(5, 5, 0), Sees(6, 5, 1), Sees(9, 5, 2), Sees(9, 5, 3), Sees(10, 6, 4)]);
+        Assert.Equal([true, false], [Sees(20, 6, 5), Sees(20, 6, 700_000)]);
+    }
+
+    [Fact]
+    public void An_entry_that_vanishes_is_tried_last_for_a_while_and_one_that_is_left_out_is_not()
+    {
+        static Route Update(bool complete, string ids, params string[] leftOut) =>
+            new() { Complete = complete, Entries = { ids.Select(id => new RouteEntry { Id = $"{id}" }) }, LeftOut = { leftOut } };
+        static string Order(Route route, long nowMs, string gone = "") =>
+            string.Concat(Routes.InOrderOfTrying(route, entry => entry.Id == gone, new Random(104), nowMs).Select(entry => entry.Id));
+
+        var route = Routes.Merge(Update(true, "abc"), Update(true, "a", "b"), 1_000);
+        Assert.Equal(["ac", "a", "a"], [Order(route, 2_000), Order(route, 2_000, gone: "c"), Order(route, 1_000 + Routes.VanishedMs)]);
+
+        // A daemon that has just started knows nothing.
+        route = Routes.Merge(route, Update(false, ""), 5_000);
+        Assert.Equal("ac", Order(route, 10 * Routes.VanishedMs));
+        Assert.Equal("d", Order(Routes.Merge(route, Update(true, "d", "a", "c"), 6_000), 6_000));
+    }
+
+    [Fact]
+    public void A_node_that_has_left_keeps_its_tunnels_for_a_while_unless_it_is_shut_out()
+    {
+        static GatewayState Members(string members, params string[] shutOut) =>
+            new() { Node = "a", Membership = new() { Members = { members.Select(id => $"{id}") }, ShutOut = { shutOut } } };
+        var pin = ByteString.CopyFromUtf8("pin");
+        var first = Members("abc");
+        first.Callers.Add(new TunnelCaller { Node = "b", Pin = pin });
+
+        var facts = new GatewayFacts(new()).After(first, 0).After(Members("a", "c"), 1_000).After(new() { Node = "a" }, 2_000);
+
+        Assert.Equal([true, false, false], ((string[])["b", "c", "d"]).Select(node => facts.IsTrusted(node, 3_000)));
+        Assert.NotNull(facts.FindCaller(pin));
+        var late = 1_000 + GatewayFacts.MissingMs;
+        Assert.False(facts.IsTrusted("b", late));
+        Assert.Null(facts.After(Members("a"), late).FindCaller(pin));
+    }
+
+    [Fact]
+    public void Any_datagram_gets_no_answer_or_one_with_its_id_and_its_question()
+    {
+        var (random, spec, outcomes) = (new Random(104), Private, new HashSet<int>());
+        for (var round = 0; round < 100_000; round++)
+        {
+            byte[] query = [7, 9, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 2, (byte)'D', (byte)'b', 0, 0, random.GetItems<byte>([1, 28], 1)[0], 0, 1];
+            for (var changes = random.Next(3); changes > 0; changes--)
+                query[random.Next(query.Length)] = (byte)random.Next();
+            query = query[..Math.Min(query.Length, random.Next(4 * query.Length))];
+
+            var answer = NameAnswers.For(query, spec) ?? NameAnswers.Failure(query);
+
+            outcomes.Add(answer is null ? -1 : (10 * (answer[3] & 15)) + answer[7]);
+            var question = answer?[NameAnswers.HeaderBytes..^(16 * answer[7])];
+            Assert.True(answer is null || (query.AsSpan(12).StartsWith(question) && answer[1] == query[1]), Convert.ToHexString(query));
+            Assert.True(answer is null || answer[7] == 0 || answer is [.., 127, 77, 0, 1], Convert.ToHexString(query));
+        }
+        Assert.Equal([-1, 0, 1, 20], outcomes.Order());
+    }
+}

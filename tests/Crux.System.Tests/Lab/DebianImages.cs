@@ -1,0 +1,51 @@
+using System.Diagnostics;
+using System.Text.RegularExpressions;
+
+namespace Crux.System.Tests.Lab;
+
+/// <summary>Builds images from the Debian packages on this machine. Like the public images, they know nothing of Crux.</summary>
+internal static partial class DebianImages
+{
+    [GeneratedRegex(@"(/\S+) \(0x")]
+    private static partial Regex Library { get; }
+
+    /// <summary>It starts as root and listens on port 80. <c>/</c> names its host, <c>/me</c> the client, and <c>/peer</c> asks the host "peer".</summary>
+    public static TestImage Nginx(string folder)
+    {
+        const string Settings = """
+            user app; pid /run/nginx.pid; error_log stderr; events {}
+            http { access_log off; server { listen 80;
+              location / { return 200 "$hostname\n"; }
+              location /me { return 200 "$remote_addr\n"; }
+              location /peer { resolver 127.0.0.11 ipv6=off; set $to peer; proxy_pass http://$to/; }
+            } }
+            """;
+        string[] files = [.. WithLibraries("/usr/sbin/nginx"), "run/", "var/lib/nginx/", "var/log/nginx/", $"etc/nginx/nginx.conf = {Settings}"];
+        return new(folder, """{"Cmd":["/usr/sbin/nginx","-g","daemon off;"],"StopSignal":"SIGQUIT"}""", [files]);
+    }
+
+    /// <summary>It listens on port 5432, trusts 127.0.0.1, and asks all others for the password "pear". It has psql too.</summary>
+    public static TestImage Postgres(string folder)
+    {
+        var root = Directory.GetDirectories("/usr/lib/postgresql").Order(StringComparer.Ordinal).Last(it => File.Exists($"{it}/bin/initdb"));
+        const string Script = """
+            #!/bin/sh -e
+            cd /crux/work; echo pear >password
+            [ -d db ] || { initdb -N -U postgres --pwfile password -A trust --no-locale db; echo 'host all all all scram-sha-256' >>db/pg_hba.conf; }
+            exec postgres -D db -c listen_addresses='*' -c unix_socket_directories=
+            """;
+        string[] programs = ["bin/initdb", "bin/postgres", "bin/psql", "lib/plpgsql.so", "lib/dict_snowball.so"];
+        var shared = Directory.EnumerateFiles(root.Replace("/lib/", "/share/", StringComparison.Ordinal), "*", SearchOption.AllDirectories)
+            .Where(path => !path.Contains("/man/", StringComparison.Ordinal) && File.Exists(File.ResolveLinkTarget(path, true)?.FullName ?? path));
+        string[] files = [.. WithLibraries([.. programs.Select(name => $"{root}/{name}")]), .. shared.Select(Entry), $"start = {Script}"];
+        return new(folder, $$"""{"User":"app","Cmd":["/start"],"StopSignal":"SIGINT","Env":["PATH={{root}}/bin:/bin"]}""", [files]);
+    }
+
+    private static string Entry(string path) => $"{path[1..]} < {path}";
+
+    private static IEnumerable<string> WithLibraries(params string[] programs)
+    {
+        using var ldd = Process.Start(new ProcessStartInfo("ldd", programs) { RedirectStandardOutput = true })!;
+        return programs.Union(Library.Matches(ldd.StandardOutput.ReadToEnd()).Select(match => match.Groups[1].Value)).Select(Entry);
+    }
+}
