@@ -29,10 +29,12 @@ internal static class DatacenterBench
 
     private const string Keepers = "Three of the real nodes are the keepers.";
 
+    private const string Etcd = "One etcd is the store. Of the hollow nodes, only those that watch the store connect to it.";
+
     public static Bench Bench { get; } = Create("datacenter", Changes + Keepers, token => RunChangesAsync(usesEtcd: false, token));
 
     public static Bench WithEtcd { get; } =
-        Create("datacenter-etcd", Changes + "One etcd is the store.", token => RunChangesAsync(usesEtcd: true, token));
+        Create("datacenter-etcd", Changes + Etcd, token => RunChangesAsync(usesEtcd: true, token));
 
     public static Bench WithOutages { get; } = Create("datacenter-outage", Outages + Keepers, RunOutagesAsync);
 

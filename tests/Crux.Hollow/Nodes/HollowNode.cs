@@ -122,8 +122,11 @@ internal sealed class HollowNode : IDisposable
         heartbeater.Start();
         reeve.Start();
         // As a program that reads its settings through the library would: from now on the node watches the store.
-        if (SiteLayout.NumberOf(Address) % NodesPerWatcher == 0)
+        var isWatcher = SiteLayout.NumberOf(Address) % NodesPerWatcher == 0;
+        if (isWatcher)
             Context.Get<ManifestSystem>().Mirror.Find("any1");
-        await Loops.UntilFirstEndsAsync(off, Context.Systems.Select<INodeSystem, Func<CancellationToken, Task>>(system => system.RunAsync));
+        // Calls to etcd take no turns. With thousands on one core they miss their time limit, and the retries starve the rest.
+        var running = Context.Systems.Where(system => system is not GroupInfoSystem || isWatcher || Context.Options.Etcd is null);
+        await Loops.UntilFirstEndsAsync(off, running.Select<INodeSystem, Func<CancellationToken, Task>>(system => system.RunAsync));
     }
 }
