@@ -59,7 +59,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     }
 
     /// <inheritdoc/>
-    public IEnumerable<string> Warnings => _launcher.Problem is { } problem ? [problem, .. _warnings] : _warnings;
+    public IEnumerable<string> Warnings => _warnings.Prepend(_launcher.Problem ?? Last.NetworkProblem).Where(text => text.Length > 0);
 
     /// <summary>Whether this machine has the program that runs containers.</summary>
     public static bool HasContainerRuntime => Spawner.FindTool(Containers.Container.Runtime) is not null;
@@ -104,6 +104,10 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         _board.Dispose();
         await first;
     }
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyList<Services.Operator.Finding>> ExamineAsync(CancellationToken cancellationToken) =>
+        PicketFindings.Of([("launcher", _launcher.Problem), ("forwarding", Last.NetworkProblem)]);
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<Standing> FollowBootAsync([EnumeratorCancellation] CancellationToken cancellationToken)

@@ -75,7 +75,8 @@ internal sealed class Supervisor : IDisposable
     {
         Revision = Revision,
         Instances = { Table.All.Select(instance => instance.View).OrderBy(view => view.Spec.Id, StringComparer.Ordinal) },
-        Warnings = { _site.Isolation.Warnings.Append(_site.Networks.Warning).OfType<string>() },
+        Warnings = { _site.Isolation.Warnings },
+        NetworkProblem = _site.Networks.Warning ?? "",
         Features = { _site.Features },
         HasGateway = _site.Gateways.IsWanted,
         Group = _site.Isolation.Group,

@@ -12,7 +12,7 @@ internal sealed partial class DropWatch
     private static readonly (string Name, string Words)[] Directions =
         [(NodeRules.Outbound, "outbound connections of private networks"), (NodeRules.Inbound, "connections to published ports")];
 
-    private readonly Dictionary<string, long> _counts = [], _droppedAtMs = [];
+    private readonly Dictionary<string, long> _counts = [], _notPassed = [], _droppedAtMs = [];
 
     /// <summary>Whether <see cref="Warning"/> has something to say.</summary>
     public bool SeesDrops => _droppedAtMs.Count > 0;
@@ -33,8 +33,9 @@ internal sealed partial class DropWatch
         foreach (var (name, _) in Directions)
         {
             var (offered, passed) = (Growth($"{name}_offered"), Growth($"{name}_passed"));
+            _notPassed[name] = passed > 0 ? 0 : _notPassed.GetValueOrDefault(name) + offered;
             // One packet may be between the two counters. TCP repeats a dropped one.
-            if (passed == 0 && offered > 1)
+            if (offered > 0 && _notPassed[name] > 1)
                 _droppedAtMs[name] = nowMs;
             if (passed > 0 || nowMs - _droppedAtMs.GetValueOrDefault(name) > RememberMs)
                 _droppedAtMs.Remove(name);
@@ -53,8 +54,8 @@ internal sealed partial class DropWatch
         var what = string.Join(" and ", Directions.Where(it => _droppedAtMs.ContainsKey(it.Name)).Select(it => it.Words));
         var cause = DroppingChain(chains) is { } chain ? $": {chain} drops forwarded packets by default" : " when it forwards them";
         return $"This machine's firewall drops {what}{cause}. Crux changes no rule but its own. "
-            + $"Allow forwarding from and to the interfaces {Links.Prefix}*; with Docker or ufw: "
-            + $"'iptables -I FORWARD -i {Links.Prefix}+ -j ACCEPT; iptables -I FORWARD -o {Links.Prefix}+ -j ACCEPT'. See docs/networks.md.";
+            + $"Allow forwarding from and to the interfaces {Links.Prefix}*, as docs/networks.md shows; with Docker: "
+            + $"'iptables -I FORWARD -i {Links.Prefix}+ -j ACCEPT; iptables -I FORWARD -o {Links.Prefix}+ -j ACCEPT'.";
     }
 
     private static string? DroppingChain(string chains)

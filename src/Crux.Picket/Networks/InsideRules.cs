@@ -5,7 +5,7 @@ internal static class InsideRules
 {
     private const string ToGateway = $"tproxy ip to {NetworkLayout.Resolver}:";
 
-    /// <summary>The rules use no connection tracking, so they cost next to nothing for each connection.</summary>
+    /// <summary>The gateway's TCP connections stay on the loopback, and are not tracked.</summary>
     public static string Script(InstanceSpec spec, IDictionary<string, int> assigned)
     {
         const string Resolver = NetworkLayout.Resolver;
@@ -23,9 +23,12 @@ internal static class InsideRules
                 {{Lines(addresses.Select(it => $"ip daddr {it[0]} tcp dport {it[1]} {ToGateway}{Gateway} accept"))}}
               }
               chain resolver {
+                type nat hook output priority -100
+                ip daddr {{Resolver}} udp dport 53 dnat ip to {{Resolver}}:{{Gateway}}
+              }
+              chain untracked {
                 type filter hook output priority -300
-                ip daddr {{Resolver}} udp dport 53 udp dport set {{Gateway}}
-                ip saddr {{Resolver}} udp sport {{Gateway}} udp sport set 53
+                oif lo meta l4proto tcp notrack
               }
               chain from_outside {
                 type filter hook input priority 0

@@ -45,14 +45,17 @@ internal sealed class GatewayDriver
 
     public GatewayStates States { get; }
 
-    public IEnumerable<string> Warnings
+    public IEnumerable<string> Warnings => _starter.IsInside
+        ? Troubles.Append("The launcher is of release 0.2.0, so a restart of fulcrum breaks the connections of 'uses'. Upgrade the package.")
+        : Troubles;
+
+    /// <summary>Why connections fail now.</summary>
+    public IEnumerable<string> Troubles
     {
         get
         {
             if (_failure is not null || Libc.BootMs - Volatile.Read(ref _seenMs) > PatienceMs)
                 yield return NotRunning;
-            if (_starter.IsInside)
-                yield return "The launcher is of release 0.2.0, so a restart of fulcrum breaks the connections of 'uses'. Upgrade the package.";
             foreach (var address in _links.IsConnected ? _links.Listening.Taken : [])
                 yield return HostUses.Taken(address);
         }
@@ -200,6 +203,9 @@ internal sealed class GatewayDriver
             var state = await States.ComposeAsync(used, cancellationToken);
             state.Serial = serial;
             state.HostUses.AddRange(ListHostUses(instances));
+            // The gateway keeps a node that has left for as long as it may return.
+            foreach (var left in _callers.Keys.Where(id => _node.View.Current.Find(id) is null))
+                _callers.TryRemove(left, out _);
             state.Callers.AddRange(_callers.Values);
             _links.Publish(state);
             if (_links.IsConnected)

@@ -29,6 +29,10 @@ public sealed class ProxySystem : INodeSystem
     public IEnumerable<string> Warnings => _gateway.Warnings;
 
     /// <inheritdoc/>
+    public Task<IReadOnlyList<Services.Operator.Finding>> ExamineAsync(CancellationToken cancellationToken) =>
+        PicketFindings.Of(_gateway.Troubles.Select(text => ("gateway", (string?)text)));
+
+    /// <inheritdoc/>
     public void AddServices(IServiceCollection services) =>
         services.AddSingleton(new ProxyDeskService(_node, _gateway)).AddSingleton(new ProxyPeersService(_node, _gateway));
 

@@ -45,12 +45,15 @@ internal sealed class RandomDay
     private readonly Random _random;
     private readonly StringBuilder _trace = new();
     private readonly List<(Instant At, Action End)> _endings = [];
+    private HashSet<string> _reportedServing = [];
     private int _version = 1;
 
     public RandomDay(int seed)
     {
         _random = new Random(seed);
         _flock.Nodes.ForEach(node => node.Stopping += status => NoteStop(node, status));
+        _flock.Invariant = () => _reportedServing =
+            [.. _flock.Nodes.SelectMany(node => node.Running).Where(it => it.Phase == InstancePhase.Serving).Select(it => it.Id)];
     }
 
     /// <summary>The serving instances that were stopped while no other instance of their index served.</summary>
@@ -175,7 +178,9 @@ internal sealed class RandomDay
         var isBrokenBuild = service == "web1" && status.Instance != "web1_1";
         var isReplaced = _flock.Running(service)
             .Exists(it => it.Status != status && it.Status is { Phase: InstancePhase.Serving } && it.Status.Index == status.Index);
-        if (status.Phase == InstancePhase.Serving && !isBrokenBuild && !isReplaced)
+        // An instance may recover in the very step in which the order to restart it arrives. No report could have told proctor.
+        var isHealthy = status.Phase == InstancePhase.Serving && _reportedServing.Contains(status.Id);
+        if (isHealthy && !isBrokenBuild && !isReplaced)
             HealthyStopped.Add($"{_flock.Now} {status.Id} on {node.Name}");
     }
 }

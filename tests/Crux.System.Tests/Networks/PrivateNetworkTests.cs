@@ -104,7 +104,8 @@ public sealed class PrivateNetworkTests
     private static async Task StartAsync(RunningFlock flock, OperatorShell one)
     {
         // As with systemd-resolved, the machine's name server is on its loopback.
-        await one.RunAsync("echo nameserver 127.0.0.53 >resolv.conf; mount --bind resolv.conf /etc/resolv.conf");
+        var mount = one.Start("echo nameserver 127.0.0.53 >resolv.conf; mount --bind resolv.conf /etc/resolv.conf");
+        Assert.Equal(0, await mount.WaitForExitAsync(RunningFlock.Limit, Cancel));
         flock.Nodes[0].Start("--dns", "127.0.0.53:53");
         flock.Nodes[1].Start();
         flock.Nodes[2].Program = flock.Write("confined", $"#!/bin/sh\nexec setpriv --bounding-set -net_admin {Programs.Fulcrum} \"$@\"\n");
