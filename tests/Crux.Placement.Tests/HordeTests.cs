@@ -9,6 +9,7 @@ using Crux.Node.Security;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling;
 using Crux.Scheduling.Dean;
+using Crux.Scheduling.Proctor;
 
 namespace Crux.Placement.Tests;
 
@@ -141,19 +142,56 @@ public sealed class HordeTests : IDisposable
     [InlineData("absolute-exec", "check exec \"/bin/true\"")]
     [InlineData("fixed-ports", "port http = 80")]
     [InlineData("no-limits", "cpu 1")]
+    [InlineData("host-network", "port http")]
     public void A_rule_allows_warns_or_denies(string rule, string setting)
     {
         var list = Body("a", $"run web1 {{ {setting} }}");
         list.Artifacts[0].Exec = setting == "image" ? ListFormat.ImageExec : "web";
         foreach (var mode in AdmissionRules.Modes)
         {
-            Create("a", new() { Nodes = "all", Rules = { [rule] = mode } });
+            Create("a", With(rule, mode));
             Assert.Equal(mode == "allow" ? [] : [(rule, mode == "deny")], Judge(list));
-            Assert.Empty(Judge(Body("a", "run web1 {\n cpu 1\n memory 8MiB\n port http\n}")));
+            Assert.Empty(Judge(Body("a", "run web1 {\n cpu 1\n memory 8MiB\n network private\n port http\n}")));
         }
 
         List<(string, bool)> Judge(ListBody body) =>
             [.. _flock.Preview(new() { List = body }).Admission.Violations.Select(it => (it.Rule, it.Denied))];
+    }
+
+    [Fact]
+    public void A_later_rule_is_stored_where_earlier_releases_ignore_it()
+    {
+        var settings = With("host-network", "deny");
+        settings.LaterRules["of-a-later-release"] = "deny";
+
+        Assert.Empty(settings.Rules);
+        Assert.Null(HordeFormat.FindProblem(new() { Horde = "a", Settings = settings }));
+        Assert.Contains("There is no rule", HordeFormat.FindProblem(new() { Horde = "a", Settings = With("host-net", "deny") }));
+    }
+
+    [Fact]
+    public void The_doctor_warns_while_a_horde_that_shares_a_node_allows_its_network()
+    {
+        Assign(2);
+        Create("a", new() { Nodes = "label(web)" });
+        Create("b", new() { Nodes = "not label(web)" });
+        Assert.Empty(Warning());
+
+        Create("b", With("host-network", "warn"));
+        Assert.Matches("a and b share the node n2.* allow that: a, b.$", Warning());
+        Create("b", With("host-network", "deny"));
+        Assert.EndsWith("allow that: a.", Warning());
+        Create("a", new() { Nodes = "label(web)", ExclusiveSinceUnixMs = 1 });
+        Assert.Empty(Warning());
+        Create("a", With("host-network", "deny"));
+        Assert.Empty(Warning());
+
+        string Warning()
+        {
+            _flock.Run(5);
+            var request = new StateRequest { OnlySummary = true, IncludeTroubles = true, CheckHordes = true };
+            return StateView.Of(_flock.Proctor.Snapshot, request).Troubles.SingleOrDefault()?.Text ?? "";
+        }
     }
 
     [Fact]
@@ -201,6 +239,13 @@ public sealed class HordeTests : IDisposable
             if (HordeNames.Holds(horde))
                 Assert.Equal((horde, name), (HordeNames.HordeOf(HordeNames.Qualify(horde, name)), HordeNames.LocalOf(HordeNames.Qualify(horde, name))));
         }
+    }
+
+    private static HordeSettings With(string rule, string mode)
+    {
+        var settings = new HordeSettings { Nodes = "all" };
+        AdmissionRules.SetMode(settings, rule, mode);
+        return settings;
     }
 
     private static ListBody Body(string horde, string text) => new(SimulatedFlock.Body(text)) { Version = ListFormat.VersionFor(horde), Horde = horde };

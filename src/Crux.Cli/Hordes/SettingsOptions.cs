@@ -37,7 +37,11 @@ internal sealed class SettingsOptions
         if (parsed.GetValue(_memory)?.Replace(" ", "", StringComparison.Ordinal) is { } memory)
             settings.MemoryBytes = memory == "0" ? 0 : NodeFilter.ParseSize(memory) ?? throw new Failure(ExitCode.Usage, $"'{memory}' is not a size. Write a number with a unit from K to T, such as 64GiB.");
         foreach (var modes in _modes.SelectMany(it => HordeClient.Split(parsed.GetValue(it.Value)), (it, rule) => (rule, it.Key)).GroupBy(it => it.rule.ToLowerInvariant(), it => it.Key))
-            settings.Rules[modes.Key] = modes.Distinct().ToList() is [var mode] ? mode : throw new Failure(ExitCode.Usage, $"Give '{modes.Key}' only one of --allow, --warn and --deny.");
+        {
+            if (modes.Distinct().ToList() is not [var mode])
+                throw new Failure(ExitCode.Usage, $"Give '{modes.Key}' only one of --allow, --warn and --deny.");
+            AdmissionRules.SetMode(settings, modes.Key, mode);
+        }
         if (HordeClient.Split(parsed.GetValue(_publishers)) is not { Length: > 0 } publishers)
             return;
         settings.Publishers.Clear();

@@ -1,4 +1,5 @@
 using Crux.Khan.Model;
+using Google.Protobuf.Collections;
 
 namespace Crux.Intent.Hordes;
 
@@ -12,14 +13,23 @@ public static class AdmissionRules
 
     internal const string OtherPublishers = "other-publishers", Containers = "containers", AbsoluteExec = "absolute-exec", FixedPorts = "fixed-ports", NoLimits = "no-limits";
 
+    internal const string HostNetwork = "host-network";
+
+    /// <summary>The rules of release 0.2.0, which alone may be in <see cref="HordeSettings.Rules"/>. Never add one.</summary>
+    internal static IReadOnlyList<string> First { get; } = [OverQuota, OtherPublishers, Containers, AbsoluteExec, FixedPorts, NoLimits];
+
     /// <summary>The names of the rules.</summary>
-    public static IReadOnlyList<string> All { get; } = [OverQuota, OtherPublishers, Containers, AbsoluteExec, FixedPorts, NoLimits];
+    public static IReadOnlyList<string> All { get; } = [.. First, HostNetwork];
 
     /// <summary>The modes, the mildest first.</summary>
     public static IReadOnlyList<string> Modes { get; } = [Allow, Warn, Deny];
 
     /// <summary>A quota and a list of publishers are enforced by default. Everything else is allowed.</summary>
-    public static string ModeOf(HordeSettings settings, string rule) => settings.Rules.GetValueOrDefault(rule, rule is OverQuota or OtherPublishers ? Deny : Allow);
+    public static string ModeOf(HordeSettings settings, string rule) =>
+        TableOf(settings, rule).GetValueOrDefault(rule, rule is OverQuota or OtherPublishers ? Deny : Allow);
+
+    /// <summary>Sets a rule so that nodes of release 0.2.0 can still read the horde. An unknown rule makes the record invalid.</summary>
+    public static void SetMode(HordeSettings settings, string rule, string mode) => TableOf(settings, rule)[rule] = mode;
 
     /// <summary>An amount of "cpu", "memory" or "instances" in words.</summary>
     public static string Amount(string resource, long amount) => resource switch
@@ -47,4 +57,7 @@ public static class AdmissionRules
 
     internal static IEnumerable<Violation> Report(HordeSettings settings, string rule, string text) =>
         ModeOf(settings, rule) is not Allow and var mode ? [new Violation { Rule = rule, Denied = mode == Deny, Text = text }] : [];
+
+    private static MapField<string, string> TableOf(HordeSettings settings, string rule) =>
+        All.Contains(rule) && !First.Contains(rule) ? settings.LaterRules : settings.Rules;
 }

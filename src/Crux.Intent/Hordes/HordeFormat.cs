@@ -58,6 +58,7 @@ public static class HordeFormat
         !NodeFilter.TryRead(settings.Nodes, out _, out var problem) ? $"The set of nodes is not valid. {problem}"
         : settings.CpuMillis < 0 || settings.MemoryBytes < 0 || settings.Instances < 0 ? "A quota can't be negative. 0 means no limit."
         : settings.Publishers.Count > MaxItems ? $"Name at most {MaxItems} publishers."
-        : settings.Rules.FirstOrDefault(it => !AdmissionRules.All.Contains(it.Key) || !AdmissionRules.Modes.Contains(it.Value)).Key is { } rule ? $"There is no rule '{rule}'. The rules are {string.Join(", ", AdmissionRules.All)}."
+        : settings.Rules.FirstOrDefault(it => !AdmissionRules.First.Contains(it.Key) || !AdmissionRules.Modes.Contains(it.Value)).Key is { } rule ? $"There is no rule '{rule}'. The rules are {string.Join(", ", AdmissionRules.All)}."
+        : !settings.LaterRules.Values.All(AdmissionRules.Modes.Contains) ? "A rule needs the mode allow, warn or deny."
         : null;
 }

@@ -23,6 +23,7 @@ internal static class AdmissionChecks
             (AbsoluteExec, !isImage && ((program.Executable ?? service.Artifact.Exec) is ['/', ..] || hasAbsoluteCheck), "runs a program by its absolute path"),
             (FixedPorts, program.FixedPorts.Any(), "has a fixed port"),
             (NoLimits, program.CpuMillis == 0 || program.MemoryBytes == 0, "lacks a 'cpu' or a 'memory' line"),
+            (HostNetwork, !program.Network.IsPrivate, "lacks 'network private', so it shares its node's network"),
         ];
         return checks.Where(it => it.IsBroken).SelectMany(it => Report(settings, it.Rule, $"'{service.Name}' {it.What}"));
 

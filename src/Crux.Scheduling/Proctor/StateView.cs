@@ -34,6 +34,8 @@ internal static class StateView
         };
         if (request.IncludeTroubles)
             Troubles.AddTo(head, snapshot, request.Horde);
+        if (request is { CheckHordes: true, Horde: "" } && SharedNetworks.Find(situation) is { } shared)
+            head.Troubles.Insert(0, shared);
         var planned = outcomes.Where(outcome => outcome.Plan is not null);
         if (request.OnlyRefusal)
             planned = planned.Where(outcome => outcome.Versions!.Record is { Refusal.Length: > 0 }).Take(1);

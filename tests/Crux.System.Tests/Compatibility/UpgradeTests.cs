@@ -90,7 +90,8 @@ public sealed class UpgradeTests
             crux exec safe1 -- {ReleasedState.PrintSecretAndData}
             """));
 
-        // The horde still has its quota of two instances.
+        // The horde still has its quota of two instances. The old release reads it also with a rule that it does not know.
+        await today.RunAsync("crux horde set bank --warn host-network");
         Assert.Contains("over-quota", await today.RunAsync($"crux plan {state.BankList(3)} --horde bank", expected: 1));
         Assert.Contains("2 of 2 serving", await mixed.Shell(Release.Old).RunAsync($"crux apply {state.BankList(2)} --horde bank --wait"));
     }
