@@ -19,7 +19,7 @@ public sealed class EditedListTests
     [InlineData("web.tmpl")]
     [InlineData("web.tar")]
     public void It_names_no_other_file_of_the_operators_machine(string file) =>
-        Assert.Contains("only the templates and images of the applied list", Assert.Throws<Failure>(() => Resolve(Text.Replace(file, "crux.dll"))).Message);
+        Assert.Contains("only the folders, templates and images of the applied list", Assert.Throws<Failure>(() => Resolve(Text.Replace(file, "crux.dll"))).Message);
 
     private static ListBody Resolve(string text) => EditedList.Resolve(
         "shop", text, new() { Source = Text, Templates = { ["web.tmpl"] = "listen" }, Artifacts = { new ListArtifact { Instance = "web1_0", Checksum = "sha256:ab" } } },

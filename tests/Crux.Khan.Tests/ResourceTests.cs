@@ -25,7 +25,7 @@ public sealed class ResourceTests
     public void All_settings_are_read_and_formatted()
     {
         Assert.Equal(new Schedule("0 2 * * *", "Europe/Berlin"), Job.Schedule);
-        Assert.True(Job.Program is { IsJob: true, IsInstalled: false, Retries: 3, ChangeSignal: 1, RunLimit.TotalHours: 1, Volumes: [("data", "/var/lib/db")], Files: [("etc/a.conf", "a.in")], Uses: [("web1", { Port: 8080 })] });
+        Assert.True(Job.Program is { IsJob: true, IsInstalled: false, Retries: 3, ChangeSignal: 1, RunLimit.TotalHours: 1, Volumes: [("data", "/var/lib/db")], Files: [("etc/a.conf", "a.in", null)], Uses: [("web1", { Port: 8080 })] });
         Assert.Equal(List, KhanFormatter.Format(List));
     }
 

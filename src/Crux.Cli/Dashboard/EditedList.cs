@@ -29,11 +29,13 @@ internal static class EditedList
         var (list, body) = (KhanList.Read(text), new ListBody { Version = ListFormat.Version, Name = name, Source = text, Templates = { applied.Templates } });
         var images = KhanList.Read(applied.Source).Services.Join(applied.Artifacts, InstanceOf, it => it.Instance, ValueTuple.Create).ToLookup(it => it.Item1.Program.Image, it => it.Item2);
         var errors = list.Errors.ToList();
+        body.Folders.Add(applied.Folders);
         foreach (var service in list.Services)
         {
             var image = service.Program.Image ?? "";
-            if (service.Program.Files.Any(file => !applied.Templates.ContainsKey(file.Source)) || (image.Length > 0 && !images.Contains(image)))
-                errors.Add(ListSurroundings.ErrorAt(service, "The dashboard knows only the templates and images of the applied list.", "Download the list, and run 'crux plan'."));
+            var hasFolders = service.Program.Folders.All(folder => applied.Folders.ContainsKey(folder.Source));
+            if (!hasFolders || service.Program.Files.Any(file => !applied.Templates.ContainsKey(file.Source)) || (image.Length > 0 && !images.Contains(image)))
+                errors.Add(ListSurroundings.ErrorAt(service, "The dashboard knows only the folders, templates and images of the applied list.", "Download the list, and run 'crux plan'."));
             else if (image.Length > 0)
                 body.Artifacts.Add(new ListArtifact(images[image].First()) { Instance = InstanceOf(service) });
             else if (service.Program.IsInstalled)

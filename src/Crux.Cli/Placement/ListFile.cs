@@ -55,6 +55,7 @@ internal sealed record ListFile(string Path, string Name, string Text)
         if (List.Services.Count == 0)
             throw new Failure(ExitCode.No, $"{Path} has no 'run' statement; nothing was changed. To stop all that the list runs, use 'crux delete {Name}'.");
         var body = new ListBody { Version = ListFormat.VersionFor(client.Node.Horde), Horde = client.Node.Horde, Name = Name, Source = Text, Templates = { Surroundings.Templates } };
+        body.Folders.Add(Surroundings.Folders);
         var images = new ListImages(client, this, keyPath);
         var errors = new List<KhanError>();
         var published = List.Services.Where(service => service.Program is { IsInstalled: false, Image: null or "" }).ToList();
@@ -84,7 +85,7 @@ internal sealed record ListFile(string Path, string Name, string Text)
             body.Artifacts.Add(await images.ResolveAsync(service, cancellationToken));
         return body.CalculateSize() <= MaxBodyBytes
             ? body
-            : throw new Failure(ExitCode.No, $"{Path} and its templates are larger than {MaxBodyBytes >> 10} KiB together; nothing was changed. Split the list, or publish large files.");
+            : throw new Failure(ExitCode.No, $"{Path}, its templates and its folders are larger than {MaxBodyBytes >> 10} KiB together; nothing was changed. Split the list, or publish large files.");
     }
 
     private static async Task<MusterRecord?> FindAsync(NodeConnection node, string? keyPath, string wanted, CancellationToken cancellationToken)

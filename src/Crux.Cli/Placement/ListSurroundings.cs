@@ -1,10 +1,13 @@
+using System.Text;
 using Crux.Khan;
 using Crux.Khan.Model;
+using Crux.Picket;
 using Crux.Placement;
+using Google.Protobuf;
 
 namespace Crux.Cli.Placement;
 
-/// <summary>Reads and checks what a list names on the operator's machine: its templates and its time zones.</summary>
+/// <summary>Reads and checks what a list names on the operator's machine: its templates, its folders and its time zones.</summary>
 internal sealed class ListSurroundings
 {
     private readonly List<KhanError> _errors = [];
@@ -15,6 +18,8 @@ internal sealed class ListSurroundings
         {
             foreach (var source in service.Program.Files.Select(file => file.Source).Distinct())
                 Read(service, Path.GetDirectoryName(listPath) ?? "", source);
+            if (service.Program.Folders.Count > 0)
+                ReadFolders(service, Path.GetDirectoryName(listPath) ?? "");
             if (service.Schedule is { Zone: var zone } && !TimeZoneInfo.TryFindSystemTimeZoneById(zone, out _))
                 _errors.Add(ErrorAt(service, $"There is no time zone '{zone}' on this machine.", "Write a name from /usr/share/zoneinfo, such as \"Europe/Berlin\", or install tzdata."));
         }
@@ -23,12 +28,41 @@ internal sealed class ListSurroundings
     /// <summary>By their path in the list, in a fixed order.</summary>
     public SortedDictionary<string, string> Templates { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The same for folders.</summary>
+    public SortedDictionary<string, ByteString> Folders { get; } = new(StringComparer.Ordinal);
+
     public IReadOnlyList<KhanError> Errors => _errors;
 
     public static KhanError ErrorAt(Service service, string message, string suggestion) => new(service.Line, service.Column, service.Name.Length, message, suggestion);
 
     // Everybody with the role view can read an applied template, so a link in somebody's folder must not pull in a private file.
     private static bool HasLink(string folder, string source) => source.Length > 0 && (new FileInfo(Path.Join(folder, source)).LinkTarget is not null || HasLink(folder, Path.GetDirectoryName(source)!));
+
+    private void ReadFolders(Service service, string folder)
+    {
+        foreach (var source in service.Program.Folders.Select(line => line.Source).Distinct().Where(source => !Folders.ContainsKey(source)))
+        {
+            var path = Path.Join(folder, source);
+            try
+            {
+                Folders[source] = HasLink(folder, source)
+                    ? throw new IOException("It is behind a symbolic link.")
+                    : FolderReader.Read(path).ToByteString();
+            }
+            catch (IOException problem)
+            {
+                const string Advice = "After 'from', name a small folder of files, relative to the list.";
+                _errors.Add(ErrorAt(service, $"The folder {path} can't be copied. {problem.Message}", Advice));
+            }
+        }
+        var bytes = service.Program.Folders.Sum(line => Folders.GetValueOrDefault(line.Source)?.Length ?? 0)
+            + service.Program.Files.Sum(line => Encoding.UTF8.GetByteCount(Templates.GetValueOrDefault(line.Source, "")));
+        if (bytes > FolderRules.MaxTotalBytes)
+        {
+            var text = $"The folders and templates of '{service.Name}' are larger than {FolderRules.MaxTotalBytes >> 10} KiB together.";
+            _errors.Add(ErrorAt(service, text, "Put large files into the program or image."));
+        }
+    }
 
     private void Read(Service service, string folder, string source)
     {

@@ -43,7 +43,7 @@ internal sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Lis
         var services = new List<ListedService>();
         foreach (var statement in khan.Services)
         {
-            if (!ListedService.TryCreate(name, document, statement, artifacts[statement.Name].FirstOrDefault(), body.Templates, out var service, out var problem))
+            if (!ListedService.TryCreate(name, document, statement, artifacts[statement.Name].FirstOrDefault(), body, out var service, out var problem))
                 return Unreadable(problem);
             services.Add(service);
         }

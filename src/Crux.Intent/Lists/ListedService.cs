@@ -19,13 +19,17 @@ internal sealed record ListedService
     private readonly InstanceSpec _spec;
     private readonly IReadOnlyList<FileTemplate> _templates;
 
-    private ListedService(string list, Service written, IReadOnlyList<FileTemplate> templates, ListArtifact artifact, ServiceSources sources)
+    private ListedService(
+        string list, Service written, IReadOnlyList<FileTemplate> templates, IEnumerable<FolderSpec> folders,
+        ListArtifact artifact, ServiceSources sources)
     {
         var manifest = sources.Manifest?.Manifest;
         var binder = new ManifestBinder(written, manifest?.Values ?? ReadOnlyDictionary<string, string>.Empty);
         var mapper = new SpecMapper(binder);
         (List, Artifact, Sources, _written, _templates, _spec) = (list, artifact, sources, written, templates, mapper.Map(written.Program, artifact));
         Statement = binder.BindPlacement() with { Needs = [.. ImageRules.NeedsOf(artifact), .. NetworkMapper.NeedsOf(written.Program)] };
+        // Part of both digests, so that a changed folder replaces the instances whatever 'on change' says.
+        _spec.Folders.AddRange(folders);
         string? withoutFiles = null;
         if (templates.Count > 0 && written.Program.ChangeSignal is { } signal)
         {
@@ -100,13 +104,18 @@ internal sealed record ListedService
 
     /// <summary>The statement as <c>crux plan</c> compares it.</summary>
     public IEnumerable<string> Lines =>
-        [.. Statement.Lines, .. Checksums.Take(1).Select(sum => $"# {Instance} is {sum}"), .. _spec.Files.Select(file => $"# the template of {file.Path} is {HashOf(file)}")];
+    [
+        .. Statement.Lines,
+        .. Checksums.Take(1).Select(sum => $"# {Instance} is {sum}"),
+        .. _spec.Files.Select(file => $"# the template of {file.Path} is {HashOf(file)}"),
+        .. _spec.Folders.SelectMany(folder => ListedFolders.Describe(folder, HashOf)),
+    ];
 
     public static IEnumerable<string> ChecksumsOf(InstanceSpec spec) => spec.Artifact.Length == 0 ? [] : spec.Layers.Prepend(spec.Artifact);
 
     /// <summary>The service as its list alone describes it.</summary>
     public static bool TryCreate(
-        string list, Document? document, Service statement, ListArtifact? artifact, IReadOnlyDictionary<string, string> texts,
+        string list, Document? document, Service statement, ListArtifact? artifact, ListBody body,
         [NotNullWhen(true)] out ListedService? service, [NotNullWhen(false)] out string? problem)
     {
         (service, problem) = (null, null);
@@ -117,13 +126,19 @@ internal sealed record ListedService
             problem = $"'{statement.Name}' on line {statement.Line} has no program: it needs an 'exec' with an absolute path";
             return false;
         }
+        var texts = body.Templates;
         var templates = statement.Program.Files.Where(file => texts.ContainsKey(file.Source)).Select(file => FileTemplate.Read(texts[file.Source], statement)).ToList();
         if (templates.Count(template => template.Errors.Count == 0) < statement.Program.Files.Count)
         {
             problem = $"a template of '{statement.Name}' is missing, or this fulcrum finds an error in it";
             return false;
         }
-        service = new ListedService(list, statement, templates, artifact, new ServiceSources(document));
+        if (ListedFolders.Read(statement.Program, body) is not { } folders)
+        {
+            problem = $"a folder of '{statement.Name}' is missing or damaged";
+            return false;
+        }
+        service = new ListedService(list, statement, templates, folders, artifact, new ServiceSources(document));
         return true;
     }
 
@@ -141,7 +156,7 @@ internal sealed record ListedService
         };
         return chosen is null || ServiceNames.ApiOf(chosen.Instance) != Name
             ? this with { Problem = $"the list '{List}' runs an installed program as '{Name}', or has changed meanwhile. Change it with 'crux apply'" }
-            : new ListedService(List, _written, _templates, chosen, new ServiceSources(Sources.List, artifact, ReadsManifest ? manifest : null));
+            : new ListedService(List, _written, _templates, _spec.Folders, chosen, new ServiceSources(Sources.List, artifact, ReadsManifest ? manifest : null));
     }
 
     /// <summary>This program with the count and the nodes of another version. An exclusive one keeps its own.</summary>

@@ -34,6 +34,7 @@ public static class ServiceTables
             Statement = string.Join('\n', service.Lines),
             Sets = { service.Sets().OfType<NodeSet.Named>().Select(set => setNames.IndexOf(set.Name)).Distinct().Order() },
             Templates = { service.Program.Files.Select(file => file.Source).Distinct() },
+            Folders = { service.Program.Folders.Select(folder => folder.Source).Distinct() },
         }));
         if (BodiesOf(body, table) is not { } bodies)
             return null;
@@ -105,6 +106,8 @@ public static class ServiceTables
             var hasSets = service.Sets.All(index => index >= 0 && index < table.Sets.Count);
             if (!hasSets || service.Sets.Distinct().Count() < service.Sets.Count || !service.Templates.All(list.Templates.ContainsKey))
                 return null;
+            if (!service.Folders.All(list.Folders.ContainsKey))
+                return null;
             var body = new ListBody
             {
                 Version = list.Version,
@@ -115,6 +118,8 @@ public static class ServiceTables
             };
             foreach (var path in service.Templates)
                 body.Templates[path] = list.Templates[path];
+            foreach (var path in service.Folders)
+                body.Folders[path] = list.Folders[path];
             bodies.Add(body.ToByteArray());
             bytes += bodies[^1].Length;
             if (bytes > MaxExpandedBytes)

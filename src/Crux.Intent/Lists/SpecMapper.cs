@@ -14,7 +14,7 @@ internal sealed class SpecMapper(ManifestBinder binder)
     public void AddFiles(InstanceSpec spec, ProgramSettings program, IReadOnlyList<FileTemplate> templates)
     {
         spec.Files.Clear();
-        spec.Files.AddRange(program.Files.Zip(templates, (file, template) => new FileSpec { Path = file.Path, Content = ToTemplate(template.Text) }));
+        spec.Files.AddRange(program.Files.Zip(templates, (file, template) => ToSpec(file, ToTemplate(template.Text))));
         spec.Listed.AddRange(templates.SelectMany(template => template.Services).Distinct());
     }
 
@@ -43,7 +43,7 @@ internal sealed class SpecMapper(ManifestBinder binder)
         Exclusive = program.IsExclusive,
         Image = artifact.Exec == ListFormat.ImageExec,
         Volumes = { program.Volumes.Select(volume => new VolumeSpec { Name = volume.Name, Path = volume.Path }) },
-        Files = { program.Files.Select(file => new FileSpec { Path = file.Path }) },
+        Files = { program.Files.Select(file => ToSpec(file, content: null)) },
         Uses = { program.Uses.Select(use => new UseSpec { Service = use.Service, Address = use.Address.ToString() }) },
         Job = program.IsJob,
         Retries = program.Retries,
@@ -64,6 +64,14 @@ internal sealed class SpecMapper(ManifestBinder binder)
     }
 
     private static string? SecretOf(TemplatePart part) => part.Variable.StartsWith(TemplateText.SecretPrefix, StringComparison.Ordinal) ? part.Variable[TemplateText.SecretPrefix.Length..] : null;
+
+    private static FileSpec ToSpec(FileLine file, Template? content)
+    {
+        var spec = new FileSpec { Path = file.Path, Content = content };
+        if (file.Mode is { } mode)
+            spec.Mode = (uint)mode;
+        return spec;
+    }
 
     private CheckSpec ToSpec(HealthCheck check) => new()
     {

@@ -61,7 +61,10 @@ public sealed record ProgramSettings
     public IReadOnlyList<(string Name, string Path)> Volumes { get; init; } = [];
 
     /// <summary>Files to render, each with the path of its template.</summary>
-    public IReadOnlyList<(string Path, string Source)> Files { get; init; } = [];
+    public IReadOnlyList<FileLine> Files { get; init; } = [];
+
+    /// <summary>Folders to copy, each with its path beside the list.</summary>
+    public IReadOnlyList<(string Path, string Source)> Folders { get; init; } = [];
 
     /// <summary>The signal for a changed file; 0 for none, and null to replace the instance.</summary>
     public int? ChangeSignal { get; init; }

@@ -15,7 +15,7 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
 
     public static readonly string[] Settings =
     [
-        "exec", "args", "image", "port", "check", "env", "volume", "file", "on", "uses", "cpu", "memory", "disk", "restart", "retry", "stop",
+        "exec", "args", "image", "port", "check", "env", "volume", "file", "files", "on", "uses", "cpu", "memory", "disk", "restart", "retry", "stop",
         "exclusive", "update", "deadline", "watch", "follow", "envoy", "network", "drain",
     ];
 
@@ -65,7 +65,7 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
         tokens.Take();
         if (setting == "restart" && tokens.TryTake("unhealthy"))
             setting = RestartUnhealthy;
-        if (!_seen.Add(setting) && setting is not ("port" or "env" or "volume" or "file" or "uses"))
+        if (!_seen.Add(setting) && setting is not ("port" or "env" or "volume" or "file" or "files" or "uses"))
             throw new SyntaxException(word, $"The block already has '{setting}'.", "Remove one of the two lines.");
         _program = setting switch
         {
@@ -88,6 +88,7 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
             "image" => _program with { Image = _resources.Image() },
             "volume" => _program with { Volumes = [.. _program.Volumes, _resources.Volume(_program)] },
             "file" => _program with { Files = [.. _program.Files, _resources.File(_program)] },
+            "files" => _program with { Folders = [.. _program.Folders, _resources.Folder(_program)] },
             "on" => _program with { ChangeSignal = _resources.OnChange() },
             "uses" => _network.Use(_program),
             "retry" => _program with { Retries = _values.Whole(0, MaxRetries, "a number of retries", "retry 3") },

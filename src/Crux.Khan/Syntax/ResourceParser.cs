@@ -2,7 +2,7 @@ using Crux.Khan.Model;
 
 namespace Crux.Khan.Syntax;
 
-/// <summary>Reads the settings <c>image</c>, <c>volume</c>, <c>file</c> and <c>on change</c>.</summary>
+/// <summary>Reads the settings <c>image</c>, <c>volume</c>, <c>file</c>, <c>files</c> and <c>on change</c>.</summary>
 internal sealed class ResourceParser(TokenReader tokens)
 {
     private const int MaxOfAKind = 32, MaxPathLength = 200, DigestDigits = 64;
@@ -39,16 +39,18 @@ internal sealed class ResourceParser(TokenReader tokens)
         return (name.Text, path);
     }
 
-    public (string, string) File(ProgramSettings program)
+    public FileLine File(ProgramSettings program)
     {
-        const string Example = "file \"nginx.conf\" from \"nginx.conf.in\"";
-        var (token, path) = (tokens.Next, Path(Example));
-        DemandNew(token, "file", program.Files, it => Contains(it.Path, path) || Contains(path, it.Path));
-        tokens.Expect("from", Example);
-        var (from, source) = (tokens.Next, Path(Example));
-        return source[0] != '/' ? (path, source) : throw new SyntaxException(from, "A template must be in the list's folder or below it.", $"Write a relative path: {Example}");
+        var (path, source) = Copy(program, "A template", "file \"nginx.conf\" from \"nginx.conf.in\"");
+        return new(path, source, tokens.TryTake("mode") ? Mode() : null);
+    }
 
-        static bool Contains(string outer, string inner) => $"{inner.TrimStart('/')}/".StartsWith($"{outer.TrimStart('/')}/", StringComparison.Ordinal);
+    public (string, string) Folder(ProgramSettings program)
+    {
+        var folder = Copy(program, "The folder", "files \"conf.d\" from \"conf.d\"");
+        return tokens.Next.Is("mode")
+            ? throw new SyntaxException(tokens.Next, "'files' has no 'mode'.", "Remove it. Give a file that needs a mode a 'file' line.")
+            : folder;
     }
 
     public int? OnChange()
@@ -74,6 +76,34 @@ internal sealed class ResourceParser(TokenReader tokens)
             throw new SyntaxException(at, $"{at.Quoted} conflicts with an earlier '{setting}' line.", "Change or remove one of them.");
         if (earlier.Count == MaxOfAKind)
             throw new SyntaxException(at, $"A block has at most {MaxOfAKind} '{setting}' lines.", "Remove some.");
+    }
+
+    private (string Path, string Source) Copy(ProgramSettings program, string what, string example)
+    {
+        var (token, path) = (tokens.Next, Path(example));
+        DemandNew(token, "file", program.Files, it => Overlaps(it.Path));
+        DemandNew(token, "files", program.Folders, it => Overlaps(it.Path));
+        tokens.Expect("from", example);
+        var (from, source) = (tokens.Next, Path(example));
+        return source[0] != '/'
+            ? (path, source)
+            : throw new SyntaxException(from, $"{what} must be in the list's folder or below it.", $"Write a relative path: {example}");
+
+        bool Overlaps(string other) => Contains(other, path) || Contains(path, other);
+
+        static bool Contains(string outer, string inner) =>
+            $"{inner.TrimStart('/')}/".StartsWith($"{outer.TrimStart('/')}/", StringComparison.Ordinal);
+    }
+
+    private int Mode()
+    {
+        var number = tokens.Expect(TokenKind.Number, "an octal mode", "mode 0600");
+        var digits = number.Text is ['0', _, _, _] ? number.Text[1..] : number.Text;
+        if (digits.Length != 3 || digits.Any(digit => digit is < '0' or > '7'))
+            throw new SyntaxException(number, $"{number.Quoted} is not a mode.", "Write one from 0400 to 0777 in octal, such as 0600.");
+        return digits[0] >= '4'
+            ? Convert.ToInt32(digits, 8)
+            : throw new SyntaxException(number, "With this mode the program could not read its file.", "Write at least 0400.");
     }
 
     private string Path(string example)

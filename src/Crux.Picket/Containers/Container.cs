@@ -77,6 +77,7 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
             (folder.Work, ContainerPaths.Work, true), (folder.Files, ContainerPaths.Files, false), (socketFolder, ContainerPaths.Node, false),
             .. shared.Where(it => Libc.RealPath(it.Source) is not null && spec.Files.All(file => file.Path != it.Target))
                 .Select(it => (it.Source, it.Target, false)),
+            .. spec.Folders.Where(copy => copy.Path[0] == '/').Select(copy => (folder.Files + copy.Path, copy.Path, false)),
             .. spec.Volumes.Select(volume => (site.Volumes.PathOf(VolumeId.Of(spec, volume)), ContainerPaths.Of(volume), true)),
         ];
         var bundle = RuntimeConfig.Bundle(RuntimeConfig.Process(Load().Config, Load().User, invocation), root.Root, binds);

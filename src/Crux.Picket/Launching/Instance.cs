@@ -35,7 +35,7 @@ internal sealed class Instance
     {
         (_site, Stored, Folder, _state, _changed, _leaseMs) = (site, stored, folder, state, changed, state.LeaseBootMs);
         (_sandbox, _log, _summary) = (new Sandbox(site, stored, folder), new OutputLog(folder.Root), Summarize(Spec));
-        _files = new InstanceFiles(stored, folder, _sandbox.Commands, site.Isolation.Users);
+        _files = new InstanceFiles(stored, folder, _sandbox, site.Isolation.Users);
         _ports = new InstancePorts(site, stored, folder, _files);
         (state.Version, state.User) = (Wire.Version, stored.User);
         state.Ports.Clear();
@@ -81,7 +81,7 @@ internal sealed class Instance
     /// <exception cref="IOException">The machine refuses.</exception>
     public void Begin()
     {
-        _files.Write();
+        _files.Create();
         if (Spec.Check?.Kind == CheckKind.Exec)
             _sandbox.Verify(_sandbox.Commands.Check(_state.Runs));
         if (Lifecycle.MayRun(Spec, LeaseMs, Libc.BootMs))
@@ -224,6 +224,7 @@ internal sealed class Instance
         summary.Command.Clear();
         summary.Environment.Clear();
         summary.Files.Clear();
+        summary.Folders.Clear();
         summary.Layers.Clear();
         summary.Check?.Command.Clear();
         return summary;

@@ -5,8 +5,12 @@ using Crux.Picket.Protocol;
 namespace Crux.Picket.Launching;
 
 /// <summary>The rendered files of one instance. They are in a folder that only the launcher can write, and the instance reaches them by symbolic links.</summary>
-internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, CommandLine commands, bool ownUser)
+internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Sandbox sandbox, bool ownUser)
 {
+    /// <summary>The paths at which the instance sees its files and folders.</summary>
+    public static IEnumerable<string> PathsOf(InstanceSpec spec) =>
+        spec.Files.Select(file => file.Path).Concat(spec.Folders.Select(copy => copy.Path));
+
     /// <summary>Links <paramref name="path"/> in a working directory that the instance does not own yet. A directory of the artifact on the way becomes one of links.</summary>
     public static void Link(string work, string path, string files)
     {
@@ -44,22 +48,40 @@ internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Co
         stored.Start = start;
     }
 
+    /// <summary>Writes the folders and the files, before the first process starts.</summary>
+    public void Create()
+    {
+        var spec = stored.Start.Spec;
+        if (ownUser && !spec.Image && (spec.Folders.Count > 0 || spec.Files.Any(file => file.HasMode)))
+        {
+            // Whatever the modes inside say, other users of the machine read nothing.
+            Directory.CreateDirectory(folder.Files, Modes.Private | UnixFileMode.GroupRead | UnixFileMode.GroupExecute);
+            Libc.GiveTo(folder.Files, Libc.EffectiveUser(), stored.User);
+        }
+        // A container's mount is read-only. A process could change what it owns.
+        foreach (var copy in spec.Folders)
+            FolderWriter.Write(copy, Path.Join(folder.Files, copy.Path), spec.Image ? stored.User : null);
+        Write();
+    }
+
     /// <summary>Replaces the files that differ, each by a rename. Returns whether any did.</summary>
     public bool Write()
     {
-        var renderer = new FileRenderer(commands.Values, stored.Start.Addresses);
-        var changed = stored.Start.Spec.Files.Select(file => (Path: Path.Join(folder.Files, file.Path), Bytes: Encoding.UTF8.GetBytes(renderer.Render(file.Content))))
+        var renderer = new FileRenderer(sandbox.Commands.Values, stored.Start.Addresses);
+        var changed = stored.Start.Spec.Files.Select(file => (Spec: file, Path: Path.Join(folder.Files, file.Path), Bytes: Encoding.UTF8.GetBytes(renderer.Render(file.Content))))
             .Where(file => !HasContent(file.Path, file.Bytes)).ToList();
         var temporary = folder.Files + ".tmp";
-        foreach (var (path, bytes) in changed)
+        foreach (var (spec, path, bytes) in changed)
         {
             File.Delete(temporary);
             using (var file = Libc.Open(temporary, Libc.WriteOnly | Libc.Create))
                 RandomAccess.Write(file, bytes, 0);
+            var (user, group) = spec.HasMode ? sandbox.Owner : (stored.User, stored.User);
             if (ownUser)
-                Libc.GiveTo(temporary, stored.User, stored.User);
+                Libc.GiveTo(temporary, user, group);
             // A container has many users, and nobody outside it can reach its folder.
-            File.SetUnixFileMode(temporary, (bytes is [(byte)'#', (byte)'!', ..] ? Modes.Runnable : Modes.Readable) & (stored.Start.Spec.Image ? Modes.Open : Modes.Private));
+            var usual = (bytes is [(byte)'#', (byte)'!', ..] ? Modes.Runnable : Modes.Readable) & (stored.Start.Spec.Image ? Modes.Open : Modes.Private);
+            File.SetUnixFileMode(temporary, spec.HasMode ? (UnixFileMode)spec.Mode : usual);
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             File.Move(temporary, path, overwrite: true);
         }

@@ -44,8 +44,8 @@ internal sealed class InstanceFolder(string root)
             var fresh = Directory.CreateDirectory($"{directory}.{Path.GetRandomFileName()}", Modes.Private).FullName;
             foreach (var entry in directory == Work && artifact is not null ? Directory.GetFileSystemEntries(artifact) : [])
                 File.CreateSymbolicLink(Path.Combine(fresh, Path.GetFileName(entry)), entry);
-            foreach (var file in spec.Start.Spec.Files.Where(file => directory == Work && file.Path[0] != '/'))
-                InstanceFiles.Link(fresh, file.Path, spec.Start.Spec.Image ? ContainerPaths.Files : Files);
+            foreach (var path in InstanceFiles.PathsOf(spec.Start.Spec).Where(path => directory == Work && path[0] != '/'))
+                InstanceFiles.Link(fresh, path, spec.Start.Spec.Image ? ContainerPaths.Files : Files);
             if (spec.Start.Spec.Image)
                 File.SetUnixFileMode(fresh, Modes.Open);
             if (ownUser)
@@ -66,10 +66,11 @@ internal sealed class InstanceFolder(string root)
         if (Directory.Exists(Files))
             Directory.Delete(Files, recursive: true);
         Array.ForEach(Directory.GetFiles(root, "*.tmp"), File.Delete);
-        if (spec.Secrets.Count + spec.Files.Count > 0)
+        if (spec.Secrets.Count + spec.Files.Count + spec.Folders.Count > 0)
         {
             spec.Environment.Clear();
             spec.Files.Clear();
+            spec.Folders.Clear();
             spec.Secrets.Clear();
             WriteSpec(stored);
         }

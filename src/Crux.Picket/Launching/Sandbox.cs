@@ -43,6 +43,10 @@ internal sealed class Sandbox
 
     public CommandLine Commands { get; }
 
+    /// <summary>Whom its processes start as, in the machine's numbers.</summary>
+    public (uint User, uint Group) Owner =>
+        _container?.Load().User is { } inside ? (_stored.User + inside.User, _stored.User + inside.Group) : (_stored.User, _stored.User);
+
     /// <summary>What asks the main process to stop; 0 for SIGTERM.</summary>
     public int StopSignal => _stored.Start.Spec.StopSignal is > 0 and var chosen ? chosen : _container?.Load().Config.StopSignal ?? 0;
 

@@ -5,16 +5,16 @@ namespace Crux.Picket.Launching;
 /// <summary>Validates a spec. The launcher relies on nothing that the node has checked.</summary>
 internal static class SpecRules
 {
-    public const int MaxIdLength = 128, MaxPorts = 32, MaxSpecBytes = 96 * 1024, MaxFilesBytes = 320 * 1024;
+    public const int MaxIdLength = 128, MaxPorts = 32, MaxSpecBytes = 96 * 1024, MaxFilesBytes = FolderRules.MaxTotalBytes;
 
     private const int MaxOfAKind = 32, MaxSignal = 31;
 
     /// <summary>What is wrong with <paramref name="spec"/>; null if nothing is. The text never quotes an argument or a value.</summary>
     public static string? FindProblem(InstanceSpec spec)
     {
-        var filesBytes = spec.Files.Sum(file => file.CalculateSize());
+        var filesBytes = spec.Files.Sum(file => file.CalculateSize()) + spec.Folders.Sum(folder => folder.CalculateSize());
         if (filesBytes > MaxFilesBytes)
-            return $"The templates of an instance may take {MaxFilesBytes / 1024} KiB with their values. Publish large files with the program.";
+            return $"The templates and folders of an instance may take {MaxFilesBytes / 1024} KiB with their values. Publish large files with the program.";
         if (spec.CalculateSize() - filesBytes > MaxSpecBytes)
             return $"The command and environment of an instance may take {MaxSpecBytes / 1024} KiB. Put large values in a file.";
         if (spec.Id.Length is 0 or > MaxIdLength || spec.Id is "." or ".." || !spec.Id.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
@@ -43,11 +43,30 @@ internal static class SpecRules
         if (spec.Volumes.Select(volume => VolumeId.Of(spec, volume)).Distinct().Count(id => VolumeId.TryParse(id.ToString(), out var read) && read == id) < spec.Volumes.Count)
             return "Each volume needs a name of its own, of letters, digits, '-' and '_'.";
         // For a process, a mount at a chosen path could replace a program that the launcher runs as root.
-        if (spec.Volumes.Any(volume => volume.Path.Length > 0 && !IsInContainer(volume.Path)) || spec.Files.Any(file => !IsInner(file.Path) && !IsInContainer(file.Path)))
+        if (spec.Volumes.Any(volume => volume.Path.Length > 0 && !IsInContainer(volume.Path)) || InstanceFiles.PathsOf(spec).Any(path => !IsInner(path) && !IsInContainer(path)))
             return "The path of a volume or a file leads outside the instance. Only a container has absolute paths, and none may contain '..'.";
-        return null;
+        return FindFolderProblem(spec);
 
         bool IsInContainer(string path) => spec.Image && path is ['/', .. var rest] && IsInner(rest);
+    }
+
+    private static string? FindFolderProblem(InstanceSpec spec)
+    {
+        if (spec.Files.Any(file => file.Mode > (uint)Modes.Open))
+            return "The mode of a file can be 0777 at most.";
+        if (spec.Folders.Count > MaxOfAKind)
+            return $"An instance may have {MaxOfAKind} folders.";
+        // Otherwise the launcher could write one through a symbolic link of the other.
+        var paths = InstanceFiles.PathsOf(spec).Select(Normal).ToList();
+        if (spec.Folders.Select(folder => Normal(folder.Path)).Any(own => paths.Count(other => Holds(own, other) || Holds(other, own)) > 1))
+            return "A folder overlaps with a file or another folder.";
+        return spec.Folders.Select(FolderRules.FindProblem).FirstOrDefault(it => it is not null) is { } problem
+            ? $"A folder can't be used. {problem}"
+            : null;
+
+        static string Normal(string path) => $"{path.TrimStart('/')}/";
+
+        static bool Holds(string outer, string inner) => inner.StartsWith(outer, StringComparison.Ordinal);
     }
 
     // These two go into firewall rules and /etc/hosts.

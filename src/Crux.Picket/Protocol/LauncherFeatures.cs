@@ -7,11 +7,14 @@ internal static class LauncherFeatures
 {
     public const string Gateway = "gateway", PrivateNetwork = "private-network";
 
+    /// <summary>Folders, and the modes of files.</summary>
+    public const string Folders = "folders";
+
     /// <summary>What a launcher of this build can do with the rights of this process.</summary>
     /// <param name="isIsolating">Whether it gives instances their own uids and mounts.</param>
     public static List<string> Find(bool isIsolating)
     {
-        List<string> features = [Gateway];
+        List<string> features = [Gateway, Folders];
         if (isIsolating && NetworkTable.IsPossible)
             features.Add(PrivateNetwork);
         return features;
@@ -22,6 +25,8 @@ internal static class LauncherFeatures
     {
         if (spec.PrivateNetwork && !features.Contains(PrivateNetwork))
             return "'network private' needs the program nft, and a launcher of release 0.3.0 that runs as root. See docs/networks.md.";
+        if ((spec.Folders.Count > 0 || spec.Files.Any(file => file.HasMode)) && !features.Contains(Folders))
+            return "'files' and 'mode' need a launcher of release 0.3.0. See docs/upgrading.md.";
         return null;
     }
 }

@@ -1,3 +1,4 @@
+using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Khan;
 using Crux.Khan.Model;
@@ -33,8 +34,8 @@ public sealed class LocalList
         {
             if (statement.Program.IsExclusive)
                 errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can't have an exclusive service.", "Put it in a list for 'crux apply'."));
-            else if (statement.Program is { IsJob: true } or { Volumes.Count: > 0 } or { Files.Count: > 0 })
-                errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can't have a job, a volume or a template.", "Put it in a list for 'crux apply'."));
+            else if (statement.Program is { IsJob: true } or { Volumes.Count: > 0 } or { Files.Count: > 0 } or { Folders.Count: > 0 })
+                errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can't have a job, a volume or a template, or copy a folder.", "Put it in a list for 'crux apply'."));
             else if (statement.Program.RestartUnhealthyAfter > TimeSpan.Zero || statement.Program.DiskBytes > 0)
                 errors.Add(new(
                     statement.Line,
@@ -42,7 +43,7 @@ public sealed class LocalList
                     statement.Name.Length,
                     "A node's own list can't have 'restart unhealthy' or 'disk', which need proctor.",
                     "Put it in a list for 'crux apply'."));
-            else if (!ListedService.TryCreate(InstanceStates.LocalList, document: null, statement, artifact: null, new Dictionary<string, string>(), out var service, out _))
+            else if (!ListedService.TryCreate(InstanceStates.LocalList, document: null, statement, artifact: null, new ListBody(), out var service, out _))
                 errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can only run installed programs.", "Give it an 'exec' with an absolute path."));
             else if (service.ReadsManifest)
                 errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can't read a manifest or a secret.", "Put it in a list for 'crux apply'."));
