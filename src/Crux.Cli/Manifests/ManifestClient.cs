@@ -49,7 +49,9 @@ internal sealed class ManifestClient(CommandRun run, NodeConnection node, string
         : (await GetHistoryAsync()).Find(it => it.Version == version) ?? throw new Failure(ExitCode.No, $"{app} has no version {version}. See 'crux manifest history {app}'.");
 
     /// <summary>Edits a copy of the current manifest, or of <paramref name="source"/>, stores it as the next version, and answers.</summary>
-    public async Task<int> ChangeAsync(Action<ManifestBody> edit, OpenSecret? secret = null, Manifest? source = null, bool isDryRun = false)
+    /// <param name="isForced">Withdraw the permission also of a service that still reads the secrets.</param>
+    public async Task<int> ChangeAsync(
+        Action<ManifestBody> edit, OpenSecret? secret = null, Manifest? source = null, bool isDryRun = false, bool isForced = false)
     {
         using var key = OperatorOrders.Read(keyPath!);
         var scrutiny = await node.GetScrutinyAsync(keyPath!, cancellationToken);
@@ -65,7 +67,10 @@ internal sealed class ManifestClient(CommandRun run, NodeConnection node, string
                 DoubtOf(basis, doubt).Raise(node.Believed);
             var body = (source ?? current)?.CopyBody() ?? new ManifestBody();
             if (source is not null && current is not null && ProblemOf(current) is null)
+            {
                 body.LimitAllowedNodes(current.AllowedNodes);
+                body.SetAllowedServices(body.AllowedServices.Intersect(current.AllowedServices));
+            }
             edit(body);
             var last = current ?? (await GetHistoryAsync()).LastOrDefault();
             (body.App, body.Version, body.ChangedUnixMs) = (node.Qualify(app), (last?.Version ?? 0) + 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
@@ -82,7 +87,8 @@ internal sealed class ManifestClient(CommandRun run, NodeConnection node, string
             }
             if (isDryRun || (changes.Count == 0 && (current is null || ProblemOf(current) is null)))
                 return Answer(new(app, current?.Version ?? 0, false, changes), current is null);
-            if ((await Admin.CommitAsync(new ManifestChange { Document = ByteString.CopyFrom(next.Raw.Span), BaseRevision = revision, Secret = secret }, Call)).Succeeded)
+            var change = new ManifestChange { Document = ByteString.CopyFrom(next.Raw.Span), BaseRevision = revision, Secret = secret, Force = isForced };
+            if ((await Admin.CommitAsync(change, Call)).Succeeded)
             {
                 await guard.ConfirmAsync(cancellationToken);
                 return Answer(new(app, next.Version, true, changes), current is null);

@@ -15,6 +15,8 @@ internal static class ManifestDiff
             .Select(change => after.Secrets.ContainsKey(change.Key) ? change with { Before = null } : change),
         .. Compare("secret", before, after, manifest => manifest.Secrets).Select(change => change with { Before = null, After = null }),
         .. Compare("node", before, after, manifest => manifest.AllowedNodes.Distinct().ToDictionary(id => id)).Select(change => change with { Before = null, After = null }),
+        .. Compare("service", before, after, manifest => manifest.AllowedServices.Select(HordeNames.LocalOf).Distinct().ToDictionary(name => name))
+            .Select(change => change with { Before = null, After = null }),
     ];
 
     public static Cell Preview(string value) => InfoValue.Preview(ByteString.CopyFromUtf8(value));
@@ -28,6 +30,7 @@ internal static class ManifestDiff
             {
                 { Kind: "secret" } => $"{change.Key} (secret)",
                 { Kind: "node" } => change.Key == ManifestRules.AllNodes ? "secrets for all nodes" : $"secrets for node {change.Key}",
+                { Kind: "service" } => $"secrets for the service {change.Key}",
                 { After: null } => change.Key,
                 { Before: null } => $"{change.Key} = {Preview(change.After).Text}",
                 _ => $"{change.Key} = {Preview(change.After).Text} (was {Preview(change.Before).Text})",

@@ -29,6 +29,13 @@ internal static class ManifestEdits
         body.AllowedNodes.AddRange(allowed);
     }
 
+    public static void SetAllowedServices(this ManifestBody body, IEnumerable<string> services)
+    {
+        string[] allowed = [.. services];
+        body.AllowedServices.Clear();
+        body.AllowedServices.AddRange(allowed);
+    }
+
     /// <summary>Removes a value or a secret, and returns whether there was one.</summary>
     public static bool Unset(this ManifestBody body, string key) =>
         body.Values.Keys.Concat(body.Secrets.Keys).FirstOrDefault(it => ManifestRules.KeyComparer.Equals(it, key)) is { } known && (body.Values.Remove(known) || body.Secrets.Remove(known));

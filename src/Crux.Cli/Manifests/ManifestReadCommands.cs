@@ -105,5 +105,7 @@ internal static class ManifestReadCommands
         table.Write(terminal);
         if (manifest.AllowedNodes.Count > 0)
             terminal.Out.WriteLine(new Cell($"Secrets are also allowed on these nodes: {string.Join(", ", manifest.AllowedNodes)}").Text);
+        if (manifest.AllowedServices.Count > 0)
+            terminal.Out.WriteLine($"These services may read the secrets: {string.Join(", ", manifest.AllowedServices)}");
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Crux.Cli.Files;
+using Crux.Cli.Hordes;
 using Crux.Cli.Info;
 using Crux.Node.Security;
 using Crux.Store.Manifests;
@@ -37,17 +38,30 @@ internal static class SecretCommands
     {
         var nodes = new Argument<string[]>("NODE") { Arity = ArgumentArity.ZeroOrMore, Description = $"Each is {NodeNames.InWords}" };
         var all = new Option<bool>("--all") { Description = "Every member, present and future" };
-        var remove = new Option<bool>("--remove") { Description = "Withdraw the permission of these nodes; with --all, of every node" };
-        return new TaughtCommand("allow", "Lets nodes read the secrets of an application that you start there yourself.")
+        var remove = new Option<bool>("--remove") { Description = "Withdraw the permission; with --all, that of every node" };
+        var services = new Option<string[]>("--service") { Description = "In place of nodes: services whose lists may read them", HelpName = "API,..." };
+        var force = new Option<bool>("--force") { Description = "With --service and --remove: even if it still reads them" };
+        return new TaughtCommand("allow", "Lets other services read an application's secrets, or nodes where you start it yourself.")
         {
             Arguments = { nodes },
-            Options = { all, remove },
-            Examples = [("crux secret allow shop4 node3 node7", "where systemd runs it"), ("crux secret allow shop4 --remove --all", "only where a list places it")],
+            Options = { all, services, remove, force },
+            Examples =
+            [
+                ("crux secret allow db1 --service shop1", "for ${secret.db1/KEY} in shop1"),
+                ("crux secret allow shop4 node3 node7", "where systemd runs it"),
+                ("crux secret allow shop4 --remove --all", "only where a list places it"),
+            ],
         }.Signing(options).ForApp(terminal, options, async client =>
         {
             var (named, isAll, removes) = (client.Run.Parsed.GetValue(nodes) ?? [], client.Run.Parsed.GetValue(all), client.Run.Parsed.GetValue(remove));
-            if (isAll == named.Length > 0)
-                throw new Failure(ExitCode.Usage, "Give either nodes or --all.");
+            var readers = HordeClient.Split(client.Run.Parsed.GetValue(services));
+            var isForced = client.Run.Parsed.GetValue(force);
+            if (new[] { isAll, named.Length > 0, readers.Length > 0 }.Count(isGiven => isGiven) != 1)
+                throw new Failure(ExitCode.Usage, "Give either nodes or --all, or else --service. 'crux manifest get APP' shows who is allowed.");
+            if (isForced && !(removes && readers.Length > 0))
+                throw new Failure(ExitCode.Usage, "--force is only for --service with --remove.");
+            if (readers.Length > 0)
+                return await ShareAsync(client, readers, removes, isForced);
             string[] ids = isAll ? [ManifestRules.AllNodes] : [.. (await NodeNames.FindAsync(client.Node, named, client.Call.CancellationToken)).Select(id => id.ToString())];
             return await client.ChangeAsync(body =>
             {
@@ -89,6 +103,25 @@ internal static class SecretCommands
 
     public static string WarningOf(UnlockJson result) =>
         result.Unlocked == result.Stored ? "" : $"{result.Stored - result.Unlocked} of the secrets were not encrypted for this key. Set them again with 'crux secret set'.";
+
+    private static async Task<int> ShareAsync(ManifestClient client, string[] readers, bool removes, bool isForced)
+    {
+        if (readers.FirstOrDefault(name => !IsApi(name)) is { } other)
+            throw new Failure(ExitCode.Usage, $"'{other}' is not an api of the same horde. Write the name of its 'run' statement, such as shop1.");
+        var names = readers.Select(client.Node.Qualify).ToList();
+        var code = await client.ChangeAsync(
+            body => body.SetAllowedServices(removes ? body.AllowedServices.Except(names) : body.AllowedServices.Union(names)),
+            isForced: isForced);
+        if (isForced)
+        {
+            client.Run.Warn($"Running instances keep the secrets that they have, so set those anew. While a list of {string.Join(" or ", readers)} "
+                + $"reads a secret of {client.App}, no new instance of it starts, also not after a reboot or the loss of a node.");
+        }
+        return code;
+
+        static bool IsApi(string name) =>
+            NameRules.Holds(name) && !name.Contains("--", StringComparison.Ordinal) && !InstanceName.TryParse(name, out _, out _);
+    }
 
     private static async Task<string> ReadAsync(Terminal terminal, string key, string path, CancellationToken cancellationToken)
     {

@@ -5,6 +5,7 @@ using Crux.Khan;
 using Crux.Khan.Model;
 using Crux.Pastiche;
 using Crux.Picket;
+using Crux.Store.Manifests;
 using Google.Protobuf;
 
 namespace Crux.Intent.Lists;
@@ -13,6 +14,10 @@ namespace Crux.Intent.Lists;
 internal sealed record ListedService
 {
     private const int DigestBytes = 16;
+
+    /// <summary>The most other services whose secrets one statement may read. Each version is stored and sent with their manifests.</summary>
+    private const int MaxSecretOwners = 8;
+
     private const int DefaultStopWithinMs = 10_000, DefaultCheckPeriodMs = 5_000;
 
     private readonly Service _written;
@@ -42,13 +47,13 @@ internal sealed record ListedService
         // After the digest: an image's configuration names their content, however they are compressed.
         _spec.Layers.AddRange(_spec.Image ? artifact.Layers : []);
         ReadsManifest = binder.Used.Count + mapper.Secrets.Count > 0;
-        Problem = ImageRules.FindProblem(written, artifact) ?? binder.Problem ?? _spec.Secrets.Where(secret => secret.Reference.Length == 0)
-            .Select(secret => $"'{Name}' reads secret.{secret.Name}, which is not set. Run 'crux secret set {Name} {secret.Name}'").FirstOrDefault();
+        SecretOwners = [.. mapper.Secrets.Select(name => SecretName.Of(name, Name).Owner).Where(owner => owner != Name).Distinct()];
+        Problem = ImageRules.FindProblem(written, artifact) ?? binder.Problem ?? FindSecretProblem();
 
         string HashWithSecrets()
         {
             _spec.Secrets.Clear();
-            _spec.Secrets.AddRange(mapper.Secrets.Select(name => new SecretUse { Name = name, Reference = manifest?.Secrets.GetValueOrDefault(name) ?? "" }));
+            _spec.Secrets.AddRange(mapper.Secrets.Select(name => new SecretUse { Name = name, Reference = ReferenceOf(name) }));
             return HashOf(_spec);
         }
     }
@@ -62,6 +67,9 @@ internal sealed record ListedService
     public ServiceSources Sources { get; }
 
     public bool ReadsManifest { get; }
+
+    /// <summary>The full names of the other services whose secrets it reads.</summary>
+    public IReadOnlyList<string> SecretOwners { get; }
 
     /// <summary>Why it can't run with these documents, with no full stop; null if it can.</summary>
     public string? Problem { get; private init; }
@@ -83,7 +91,7 @@ internal sealed record ListedService
     public string FilesDigest => _spec.FilesDigest;
 
     /// <summary>Identifies the statement and the manifest that this version comes from.</summary>
-    public string RequestHash => Sources.List?.Hash + Sources.Manifest?.Hash;
+    public string RequestHash => Sources.List?.Hash + Sources.Manifest?.Hash + string.Concat(Sources.Shared.Select(it => it.Hash));
 
     public bool IsJob => _spec.Job;
 
@@ -143,10 +151,17 @@ internal sealed record ListedService
     }
 
     /// <summary>A list's own service with the artifact of an update or a muster record, and with a manifest. Either may be null.</summary>
-    public ListedService With(Document? artifact, Document? manifest)
+    /// <param name="others">Manifests of other services. For each of <see cref="SecretOwners"/> the first counts, if it allows this one.</param>
+    public ListedService With(Document? artifact, Document? manifest, IEnumerable<Document?>? others = null)
     {
-        if (artifact is null && (manifest is null || !ReadsManifest))
+        List<Document> shared =
+        [
+            .. SecretOwners.Select(owner => others?.FirstOrDefault(document => document?.Manifest?.App == owner))
+                .OfType<Document>().Where(document => document.Manifest!.IsSharedWith(Name)),
+        ];
+        if (artifact is null && (manifest is null || !ReadsManifest) && shared.Count == 0)
             return this;
+        var sources = new ServiceSources(Sources.List, artifact, ReadsManifest ? manifest : null) { Shared = shared };
         var chosen = artifact switch
         {
             null => Artifact,
@@ -156,8 +171,12 @@ internal sealed record ListedService
         };
         return chosen is null || ServiceNames.ApiOf(chosen.Instance) != Name
             ? this with { Problem = $"the list '{List}' runs an installed program as '{Name}', or has changed meanwhile. Change it with 'crux apply'" }
-            : new ListedService(List, _written, _templates, _spec.Folders, chosen, new ServiceSources(Sources.List, artifact, ReadsManifest ? manifest : null));
+            : new ListedService(List, _written, _templates, _spec.Folders, chosen, sources);
     }
+
+    /// <summary>The same with the manifests that it needs of these, which are by service.</summary>
+    public ListedService WithPresent(Document? artifact, IReadOnlyDictionary<string, Document> manifests) =>
+        With(artifact, manifests.GetValueOrDefault(Name), SecretOwners.Select(owner => manifests.GetValueOrDefault(owner)));
 
     /// <summary>This program with the count and the nodes of another version. An exclusive one keeps its own.</summary>
     public ListedService PlacedAs(ListedService other) => Statement.Program.IsExclusive ? this : this with
@@ -180,4 +199,25 @@ internal sealed record ListedService
     }
 
     private static string HashOf(IMessage message) => Convert.ToHexStringLower(SHA256.HashData(message.ToByteArray()).AsSpan(0, DigestBytes));
+
+    private Manifest? ManifestOf(string owner) =>
+        owner == Name ? Sources.Manifest?.Manifest : Sources.Shared.Select(it => it.Manifest).FirstOrDefault(it => it!.App == owner);
+
+    private string ReferenceOf(string secret)
+    {
+        var (owner, key) = SecretName.Of(secret, Name);
+        return ManifestOf(owner)?.Secrets.GetValueOrDefault(key) ?? "";
+    }
+
+    private string? FindSecretProblem()
+    {
+        if (SecretOwners.Count > MaxSecretOwners)
+            return $"'{Name}' reads the secrets of more than {MaxSecretOwners} other services. Give it some of them as its own";
+        if (_spec.Secrets.FirstOrDefault(secret => secret.Reference.Length == 0) is not { } missing)
+            return null;
+        var (owner, key) = SecretName.Of(missing.Name, Name);
+        return owner != Name && ManifestOf(owner) is null
+            ? $"'{Name}' reads secret.{missing.Name} without permission. Run 'crux secret allow {owner} --service {Name}'"
+            : $"'{Name}' reads secret.{missing.Name}, which is not set. Run 'crux secret set {owner} {key}'";
+    }
 }

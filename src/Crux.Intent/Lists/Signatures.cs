@@ -36,6 +36,10 @@ internal sealed class Signatures(string flockId, Func<Id128, OperatorRole> roleO
         service.Sources.List is { } list && CheckList(list.List) is { } ofList ? $"nodes refuse the list '{service.List}': {ofList}. An operator must apply it again"
         : service.Sources.Artifact is { } artifact && (artifact.Published is { } record && HordeOf(record) != service.Horde ? "it was published in another horde" : CheckArtifact(artifact)) is { } ofArtifact ? $"nodes refuse {service.Instance}: {ofArtifact}. An operator must run 'crux update {service.Name} --to {service.Instance}'"
         : service.Sources.Manifest is { } manifest && CheckManifest(manifest, service.Name) is { } ofManifest ? $"nodes refuse the manifest of {service.Name}: {ofManifest}. An operator must change it, which signs it again"
+        : service.Sources.Shared.Select(CheckShared).FirstOrDefault(problem => problem is not null);
+
+    private string? CheckShared(Document document) => document.Manifest!.App is var owner && CheckManifest(document, owner) is { } problem
+        ? $"nodes refuse the manifest of {owner}: {problem}. An operator must change it, which signs it again"
         : null;
 
     private string? CheckManifest(Document document, string service) => document.Manifest is { } manifest ? manifest.FindProblem(service, flockId, DeployersOf(service)) : Unsigned;

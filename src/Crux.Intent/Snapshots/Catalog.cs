@@ -45,6 +45,7 @@ internal sealed record Catalog
             return new Catalog(intent, Signatures);
 
         var names = new SortedSet<string>(batch.Writes.SelectMany(write => ServicesOf(write.Key)), StringComparer.Ordinal);
+        names.UnionWith(batch.Writes.SelectMany(write => ReadersOf(write.Key, Intent).Concat(ReadersOf(write.Key, intent))));
         var listed = new Dictionary<string, ListedService?>();
         var lists = batch.Writes.Select(write => IntentKeys.Split(write.Key))
             .Where(key => key.Folder is IntentKeys.Lists or IntentKeys.Tables);
@@ -85,6 +86,10 @@ internal sealed record Catalog
             [api, HordeNames.Qualify(horde, api)],
         _ => [],
     };
+
+    // No other service depends on a manifest: one without permission never has it among its sources.
+    private static IEnumerable<string> ReadersOf(string key, IntentSnapshot intent) =>
+        IntentKeys.Split(key) is (ManifestKeys.Current, var app) ? intent.Manifests.GetValueOrDefault(app)?.Manifest?.AllowedServices ?? [] : [];
 
     // Adds the services that differ, with null for a dropped one. False if more than these may be concerned.
     private bool TryCompare(AppliedList? before, AppliedList? after, Dictionary<string, ListedService?> listed)

@@ -124,7 +124,7 @@ internal sealed record IntentSnapshot
 
     /// <summary>A list's services with their present manifests.</summary>
     public IEnumerable<ListedService> Bound(AppliedList list) =>
-        list.Services.Select(service => service.With(artifact: null, Manifests.GetValueOrDefault(service.Name)));
+        list.Services.Select(service => service.WithPresent(artifact: null, Manifests));
 
     private static ImmutableSortedDictionary<string, T> Empty<T>() => ImmutableSortedDictionary.Create<string, T>(StringComparer.Ordinal);
 

@@ -23,7 +23,7 @@ internal static class RolloutRecords
 
         /// <summary>The hashes of the documents that it needs.</summary>
         public IEnumerable<string> Documents => new[] { record.Target, record.Previous }.SelectMany(it => new[] { it, it?.Placement }).OfType<Release>()
-            .SelectMany(it => new[] { it.List, it.Artifact, it.Manifest }).Where(hash => hash.Length > 0);
+            .SelectMany(it => new[] { it.List, it.Artifact, it.Manifest }.Concat(it.Shared)).Where(hash => hash.Length > 0);
 
         /// <summary>The builds that were reverted. A record of release 0.2.0 knows only of its present rollout.</summary>
         public IEnumerable<string> RevertedBuilds => record.IsBackwards && record.Current.From != record.Current.To

@@ -13,7 +13,7 @@ internal sealed class VersionResolver(IntentSnapshot intent, Signatures signatur
     public ServiceVersions VersionsOf(ListedService listed)
     {
         var basis = intent.Updates.GetValueOrDefault(listed.Name)?.Update is { } update ? TiedTo(listed, update) : listed;
-        var requested = basis.With(ChooseArtifact(basis), intent.Manifests.GetValueOrDefault(listed.Name));
+        var requested = basis.WithPresent(ChooseArtifact(basis), intent.Manifests);
         // A job has no rollout: each run uses what is requested.
         var stored = listed.IsJob ? null : intent.Rollouts.GetValueOrDefault(listed.Name);
         var effective = stored is null ? requested : Resolve(requested, stored.Record?.Effective);
@@ -44,7 +44,7 @@ internal sealed class VersionResolver(IntentSnapshot intent, Signatures signatur
         if (release.Artifact.Length > 0 && artifact is null)
             return null;
         var listed = Find(requested, release.List)?.List.Services.FirstOrDefault(service => service.Name == requested.Name);
-        var service = listed?.With(artifact, Find(requested, release.Manifest));
+        var service = listed?.With(artifact, Find(requested, release.Manifest), release.Shared.Select(hash => Find(requested, hash)));
         return Resolve(requested, release.Placement) is { Problem: null } placement ? service?.PlacedAs(placement) : service;
     }
 

@@ -90,10 +90,20 @@ internal sealed class ValueParser(TokenReader tokens)
         return texts;
     }
 
-    /// <summary>The KEY of <c>manifest.KEY</c> or <c>secret.KEY</c>.</summary>
-    public static string KeyOf(string variable, Token place) => variable.Split('.', 2)[1] is { Length: > 0 } key && key.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' or ':')
-        ? key
-        : throw new SyntaxException(place, $"{place.Quoted} names no valid key.", "Use letters, digits, '_', '-', '.' and ':' after the dot.");
+    /// <summary>The KEY of <c>manifest.KEY</c>, <c>secret.KEY</c> or <c>secret.SERVICE/KEY</c>.</summary>
+    public static string KeyOf(string variable, Token place)
+    {
+        var key = variable.Split('.', 2)[1];
+        if (variable.StartsWith(TemplateText.SecretPrefix, StringComparison.Ordinal) && key.Split('/', 2) is [var owner, var rest])
+        {
+            if (!NameRules.Holds(owner) || owner.Contains("--", StringComparison.Ordinal) || InstanceName.TryParse(owner, out _, out _))
+                throw new SyntaxException(place, $"{place.Quoted} names no service.", "Name an api of the same horde: ${secret.db1/password}");
+            key = rest;
+        }
+        return key.Length > 0 && key.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' or ':')
+            ? key
+            : throw new SyntaxException(place, $"{place.Quoted} names no valid key.", "Use letters, digits, '_', '-', '.' and ':' after the dot.");
+    }
 
     public TemplateText Template(string what, string example, bool mayBeSecret = false)
     {

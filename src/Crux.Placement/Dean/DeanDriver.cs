@@ -193,8 +193,7 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
         // Its files may have changed meanwhile, together with the manifest.
         if ((spec = EnvoyValues.Bind(stored.Spec, share)).Secrets.Count == 0)
             return spec;
-        var manifest = new Document(share.Manifests[stored.Assignment.Digest].Memory).Manifest ?? throw new InstanceRefusedException("This fulcrum can't read the service's manifest. Upgrade it.");
-        return SpecMapper.Reveal(spec, await node.Get<ManifestSystem>().ReadSecretsAsync(manifest, spec.Secrets.Select(secret => secret.Name), cancellationToken));
+        return SpecMapper.Reveal(spec, await InstanceSecrets.ReadAsync(node.Get<ManifestSystem>(), share, stored, cancellationToken));
     }
 
     private async Task AskPicketAsync(string id, Func<Task> request)

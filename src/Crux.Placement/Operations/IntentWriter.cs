@@ -26,7 +26,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
             throw PlacementFault.Refused($"The update is refused: {unsigned}. See 'crux operator list' for who may update services.");
         var listed = Find(intent, ServiceNames.ApiOf(document.Update!.Artifact.Instance));
         var service = new VersionResolver(intent, Signatures.Of(node)).TiedTo(listed, document.Update);
-        if (service.With(document, intent.Manifests.GetValueOrDefault(service.Name)).Problem is { } problem)
+        if (service.WithPresent(document, intent.Manifests).Problem is { } problem)
             throw PlacementFault.Refused($"The update is refused: {problem}.");
         var warnings = await new HordeAdmission(node).AdmitAsync(service.Horde, [service.With(document, manifest: null)], intent, cancellationToken);
         var outcome = await _store.CommitAsync(new([new(IntentKeys.Lists + service.List, intent.Lists[service.List].Revision)], [new(IntentKeys.Updates + service.Name, raw)]), cancellationToken);

@@ -12,7 +12,12 @@ internal static class ServiceNeeds
     public static void Register(NodeContext node, IntentReader reader)
     {
         node.Get<ManifestSystem>().KeepSecrets(async token =>
-            (await ListVersionsAsync(reader, token)).SelectMany(service => service.Sources.Manifest?.Manifest?.Secrets.Values ?? []));
+            (await ListVersionsAsync(reader, token)).SelectMany(service => service.Sources.Manifests).SelectMany(it => it.Secrets.Values));
+
+        node.Get<ManifestSystem>().FindReaders = async (owner, token) =>
+            from service in (await reader.ReadCatalogAsync(token)).Stored
+            where service.Requested.SecretOwners.Contains(owner) || service.Effective?.SecretOwners.Contains(owner) == true
+            select service.Name;
 
         // A list names its archives itself, so it still runs if a muster record was removed while it was being applied.
         node.Get<IPastiche>().Retention.KeepInFlock(async token =>

@@ -62,11 +62,18 @@ internal static class StopCheck
     // After a revert or a refusal, a manifest applies to the version that stayed.
     private static IEnumerable<ListedService> WithManifest(Document? manifest, Catalog catalog)
     {
-        if (manifest?.Manifest is not { } read
-            || catalog.Services.GetValueOrDefault(read.App)?.Effective is not { ReadsManifest: true } present)
-            return [];
-        var listed = present.Sources.List!.List.Services.First(service => service.Name == present.Name);
-        return [listed.With(present.Sources.Artifact, manifest)];
+        if (manifest?.Manifest is not { } read)
+            yield break;
+        foreach (var name in read.AllowedServices.Prepend(read.App).Distinct())
+        {
+            if (catalog.Services.GetValueOrDefault(name)?.Effective is not { ReadsManifest: true, Sources: var sources } present)
+                continue;
+            var listed = sources.List!.List.Services.First(service => service.Name == name);
+            if (name == read.App)
+                yield return listed.With(sources.Artifact, manifest, sources.Shared);
+            else if (present.SecretOwners.Contains(read.App))
+                yield return listed.With(sources.Artifact, sources.Manifest, sources.Shared.Prepend(manifest));
+        }
     }
 
     private static StopReply OfNodes(StopQuery query, Situation situation)

@@ -35,7 +35,7 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
         var refused = new List<(Assignment, string)>();
         var assignments = offer.Assignments.DistinctBy(assignment => assignment.Id).ToList();
         stored.Assignments.AddRange(assignments.Select(assignment => known.GetValueOrDefault(assignment.Id)).OfType<StoredAssignment>());
-        stored.Manifests.Add(Stored.Manifests.Where(it => stored.Assignments.Any(kept => kept.Assignment.Digest == it.Key)).ToDictionary());
+        stored.Manifests.Add(Stored.Manifests.Where(it => stored.Assignments.Any(kept => kept.Assignment.Digest == it.Key.Split('/')[0])).ToDictionary());
         TakeFiles(stored, offer, offered, signatures);
         foreach (var alike in assignments.Where(assignment => !known.ContainsKey(assignment.Id)).GroupBy(assignment => (assignment.Service, assignment.Digest)))
         {
@@ -49,7 +49,7 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
                 }
                 stored.Assignments.Add(new StoredAssignment { Assignment = assignment, Spec = service.SpecFor(assignment.Id, assignment.Index) });
                 if (stored.Assignments[^1].Spec.Secrets.Count > 0)
-                    stored.Manifests[assignment.Digest] = Document.BytesOf(service.Sources.Manifest);
+                    KeepManifests(stored, service);
             }
         }
         return new DeanShare(stored, refused);
@@ -66,6 +66,17 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
         return new DeanShare(kept, [.. Refused, .. isKnown[false].Select(it => (it.Assignment, reason))]);
     }
 
+    /// <summary>The key in <see cref="StoredShare.Manifests"/> of the manifest that has an assignment's secrets of one owner.</summary>
+    public static string ManifestKeyOf(Assignment assignment, string owner) =>
+        owner == assignment.Service ? assignment.Digest : $"{assignment.Digest}/{owner}";
+
+    private static void KeepManifests(StoredShare stored, ListedService service)
+    {
+        stored.Manifests[service.Digest] = Document.BytesOf(service.Sources.Manifest);
+        foreach (var document in service.Sources.Shared)
+            stored.Manifests[$"{service.Digest}/{document.Manifest!.App}"] = Document.BytesOf(document);
+    }
+
     // Files that can't be verified stay as they are.
     private static void TakeFiles(StoredShare stored, Share offer, List<AppliedList> offered, Signatures signatures)
     {
@@ -74,7 +85,7 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
             if (Resolve(old.Assignment, offered, offer, signatures).Service is not { } service)
                 continue;
             stored.Assignments[place] = new StoredAssignment { Assignment = old.Assignment, Spec = service.SpecFor(old.Spec.Id, old.Spec.Index) };
-            stored.Manifests[service.Digest] = Document.BytesOf(service.Sources.Manifest);
+            KeepManifests(stored, service);
         }
     }
 
@@ -88,7 +99,9 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
             from list in offered
             from listed in list.Services
             where listed.Name == assignment.Service
-            from version in offer.Supplements.Where(more => more.Service == listed.Name).Select(more => listed.With(Document.Of(more.Artifact), Document.Of(more.Manifest))).Prepend(listed)
+            from version in offer.Supplements.Where(more => more.Service == listed.Name)
+                .Select(more => listed.With(Document.Of(more.Artifact), Document.Of(more.Manifest), more.Shared.Select(Document.Of)))
+                .Prepend(listed)
             where version.Problem is null && version.Digest == assignment.Digest && IsWanted(offer, assignment, version.FilesDigest)
             select (Service: (ListedService?)version, Problem: signatures.CheckList(list));
         var (service, problem) = matches.OrderBy(it => it.Problem is not null).FirstOrDefault();

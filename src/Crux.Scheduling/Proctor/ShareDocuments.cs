@@ -32,12 +32,13 @@ internal sealed class ShareDocuments(int maxBytes)
         share.Lists.AddRange(_services.Select(service => service.Sources.List).DistinctBy(list => list?.Hash).Select(Document.BytesOf));
         share.Supplements.AddRange(
             from service in _services
-            where (service.Sources.Artifact ?? service.Sources.Manifest) is not null
+            where (service.Sources.Artifact ?? service.Sources.Manifest) is not null || service.Sources.Shared.Count > 0
             select new Supplement
             {
                 Service = service.Name,
                 Artifact = Document.BytesOf(service.Sources.Artifact),
                 Manifest = Document.BytesOf(service.Sources.Manifest),
+                Shared = { service.Sources.Shared.Select(Document.BytesOf) },
             });
         share.Hordes.AddRange(hordes.ProofFor(node, _services.Select(service => service.Horde).Distinct()));
     }

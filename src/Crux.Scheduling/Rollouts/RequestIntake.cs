@@ -22,7 +22,7 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
         (record.Requested, record.Overruled) = (release, before.Overruled && cause == "manifest");
         // A manifest also applies to the version that stayed when the requested one was reverted or refused.
         if (cause == "manifest" && (record.Overruled || (before.Refusal.Length > 0 && FindProblem(versions, next) is not null))
-            && WithManifest(before.Effective, release.Manifest) is { } stayed && catalog.Resolve(versions, stayed) is { } changed)
+            && WithManifests(before.Effective, release, versions) is { } stayed && catalog.Resolve(versions, stayed) is { } changed)
         {
             (next, release, record.Overruled) = (changed, stayed, true);
         }
@@ -36,9 +36,6 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
         return record;
     }
 
-    private static Release? WithManifest(Release? release, string manifest) =>
-        release is null ? null : new() { List = release.List, Artifact = release.Artifact, Manifest = manifest, Placement = WithManifest(release.Placement, manifest) };
-
     private static void Replace(RolloutRecord record, Release release)
     {
         if (record.IsBackwards)
@@ -48,6 +45,16 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
         if (record is { Current.Phase: RolloutPhase.Done, Previous: not null })
             record.Previous.Placement = release.Placement ?? release;
     }
+
+    // The manifest of an owner whose secrets only the stayed version reads remains as it was.
+    private Release? WithManifests(Release? stayed, Release requested, ServiceVersions versions) => stayed is null ? null : new()
+    {
+        List = stayed.List,
+        Artifact = stayed.Artifact,
+        Manifest = requested.Manifest,
+        Shared = { requested.Shared.Concat(stayed.Shared).DistinctBy(hash => catalog.Find(versions, hash)?.Manifest?.App) },
+        Placement = WithManifests(stayed.Placement, requested, versions),
+    };
 
     private string? FindProblem(ServiceVersions versions, ListedService next) => next.Problem ?? findMisfit(next);
 

@@ -46,6 +46,9 @@ public sealed class Manifest
     /// <summary>The ids of the nodes that <c>crux secret allow</c> named, or <see cref="ManifestRules.AllNodes"/>.</summary>
     public IReadOnlyList<string> AllowedNodes => _body.AllowedNodes;
 
+    /// <summary>The full names of the services that <c>crux secret allow --service</c> named.</summary>
+    public IReadOnlyList<string> AllowedServices => _body.AllowedServices;
+
     /// <summary>Signs a manifest.</summary>
     /// <exception cref="ArgumentException">It breaks <see cref="ManifestRules"/>.</exception>
     public static Manifest Sign(OperatorKey key, string flockId, ManifestBody body) =>
@@ -66,6 +69,9 @@ public sealed class Manifest
 
     /// <summary>Whether a node gets the secrets even if no list places the application there.</summary>
     public bool Allows(NodeId node) => _body.AllowedNodes.Contains(ManifestRules.AllNodes) || _body.AllowedNodes.Contains(node.ToString());
+
+    /// <summary>Whether the service of this full name may read the secrets.</summary>
+    public bool IsSharedWith(string service) => service == App || _body.AllowedServices.Contains(service);
 
     /// <summary>A copy of the content, to make the next version from.</summary>
     public ManifestBody CopyBody() => _body.Clone();

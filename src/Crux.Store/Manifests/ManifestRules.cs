@@ -18,6 +18,9 @@ public static class ManifestRules
     /// <summary>The most secrets of one application.</summary>
     public const int MaxSecrets = 64;
 
+    /// <summary>The most services that may read another's secrets.</summary>
+    public const int MaxAllowedServices = 256;
+
     /// <summary>The largest manifest, not counting the text of its secrets.</summary>
     public const int MaxBytes = 128 << 10;
 
@@ -53,6 +56,9 @@ public static class ManifestRules
             return $"it needs a version, and a name of {NameRules.InWords}";
         if (body.Values.Count > MaxValues || body.Secrets.Count > MaxSecrets || body.CalculateSize() > MaxBytes)
             return $"a manifest has at most {MaxValues} values, {MaxSecrets} secrets and {MaxBytes >> 10} KiB";
+        if (body.AllowedServices.Count > MaxAllowedServices
+            || body.AllowedServices.Any(service => !NameRules.Holds(service) || HordeNames.HordeOf(service) != HordeNames.HordeOf(body.App)))
+            return $"secrets can be shared with at most {MaxAllowedServices} services, which must be in the same horde";
         var seen = new HashSet<string>(KeyComparer);
         return body.Values.Concat(body.Secrets)
             .Select(pair => FindProblem(pair.Key, pair.Value) ?? (seen.Add(pair.Key) ? null : $"it has the key '{pair.Key}' twice"))

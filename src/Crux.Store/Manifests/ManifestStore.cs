@@ -12,6 +12,9 @@ internal sealed class ManifestStore(NodeContext node, IGroupInfo info, KeyHolder
 
     public List<Func<CancellationToken, Task<IEnumerable<string>>>> SecretUses { get; } = [];
 
+    public Func<string, CancellationToken, Task<IEnumerable<string>>> FindReaders { get; set; } =
+        (_, _) => Task.FromResult(Enumerable.Empty<string>());
+
     /// <summary>Does not succeed if the manifest has changed since the operator read it.</summary>
     public async Task<ManifestOutcome> CommitAsync(ManifestChange change, CancellationToken cancellationToken)
     {
@@ -20,6 +23,8 @@ internal sealed class ManifestStore(NodeContext node, IGroupInfo info, KeyHolder
         var app = manifest.App;
         if (manifest.FindProblem(app, node.Facts.FlockId, await node.Operators.RolesAboutAsync(app, cancellationToken)) is { } problem)
             throw Refused($"{problem}. See 'crux operator list'");
+        if (!change.Force)
+            await DemandReadersKeptAsync(manifest, cancellationToken);
         var (history, secrets) = await ListAsync(app, cancellationToken);
         var (raw, historyKey) = (manifest.Raw.ToArray(), $"{ManifestKeys.HistoryOf(app)}{manifest.Version:D10}");
         List<InfoWrite> writes = [new(ManifestKeys.Current + app, raw), new(historyKey, raw)];
@@ -61,6 +66,19 @@ internal sealed class ManifestStore(NodeContext node, IGroupInfo info, KeyHolder
     }
 
     private static GroupInfoException Refused(string why) => new(InfoFault.Refused, $"The manifest is refused: {why}.");
+
+    private async Task DemandReadersKeptAsync(Manifest next, CancellationToken cancellationToken)
+    {
+        var entry = await info.GetAsync(ManifestKeys.Current + next.App, cancellationToken);
+        if (entry is null || !Manifest.TryRead(entry.Value, out var present) || present.AllowedServices.All(next.IsSharedWith))
+            return;
+        var withdrawn = present.AllowedServices.Where(service => !next.IsSharedWith(service));
+        if (withdrawn.Intersect(await FindReaders(next.App, cancellationToken)).FirstOrDefault() is not { } reader)
+            return;
+        var (owner, name) = (HordeNames.LocalOf(next.App), HordeNames.LocalOf(reader));
+        throw Refused($"{name} still reads a secret of {owner}, and could start no new instance without its permission. "
+            + $"Change its list first, or run 'crux secret allow {owner} --service {name} --remove --force'");
+    }
 
     private async Task<(IReadOnlyList<InfoEntry> History, IReadOnlyList<InfoEntry> Secrets)> ListAsync(string app, CancellationToken cancellationToken) =>
         ((await info.ListAsync(ManifestKeys.HistoryOf(app), cancellationToken)).Entries, (await info.ListAsync(ManifestKeys.SecretsOf(app), cancellationToken)).Entries);

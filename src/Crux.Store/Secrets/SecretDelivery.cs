@@ -18,13 +18,22 @@ internal sealed class SecretDelivery(NodeContext node, IGroupInfo info, Manifest
 
     public async Task<IReadOnlyDictionary<string, string>> ReadAsync(Manifest manifest, IEnumerable<string> names, CancellationToken cancellationToken)
     {
-        var references = names.Distinct(ManifestRules.KeyComparer).ToDictionary(name => name, name => manifest.Secrets.GetValueOrDefault(name)
-            ?? throw new SecretException($"{manifest.App} has no secret '{name}'. Run 'crux secret set {manifest.App} {name}'."));
+        var references = ReferencesOf(manifest, names);
         var fetches = Begin(manifest.App, [.. references.Values.Distinct()], manifest.Allows(node.Facts.Id));
         var texts = new Dictionary<string, string>(ManifestRules.KeyComparer);
         foreach (var (name, reference) in references)
             texts[name] = (await fetches[reference].WaitAsync(cancellationToken))[reference];
         return texts;
+    }
+
+    /// <summary>For another service. It does not use the cache, so that a withdrawal counts at the next start.</summary>
+    public async Task<IReadOnlyDictionary<string, string>> ReadForAsync(
+        string reader, Manifest manifest, IEnumerable<string> names, CancellationToken cancellationToken)
+    {
+        var references = ReferencesOf(manifest, names);
+        var request = new SecretRequest { App = manifest.App, Reader = reader, References = { references.Values.Distinct() } };
+        var texts = await FetchAsync(request).WaitAsync(cancellationToken);
+        return references.ToDictionary(it => it.Key, it => texts[it.Value], ManifestRules.KeyComparer);
     }
 
     /// <summary>The leader's side.</summary>
@@ -34,7 +43,11 @@ internal sealed class SecretDelivery(NodeContext node, IGroupInfo info, Manifest
         var app = request.App;
         if (!NameRules.Holds(app) || request.References.Count > ManifestRules.MaxSecrets)
             throw new SecretException("The request for secrets is malformed.");
-        if (!RunsApplication(asker, app) && !await IsAllowedAsync(asker, app, cancellationToken))
+        if (request.Reader.Length > 0)
+        {
+            await DemandSharedAsync(asker, app, request.Reader, cancellationToken);
+        }
+        else if (!RunsApplication(asker, app) && (await FindSignedAsync(app, cancellationToken))?.Allows(asker) != true)
         {
             var name = node.View.Current.Find(asker)?.Name ?? asker.ToString();
             throw new SecretException($"Node {name} does not get the secrets of {app}, because no list places it there. If you start it yourself, run 'crux secret allow {app} {name}'.");
@@ -56,9 +69,27 @@ internal sealed class SecretDelivery(NodeContext node, IGroupInfo info, Manifest
 
     private static SecretException Unusable(string app) => new($"A secret of {app} is no longer stored, or was altered. Set it again with 'crux secret set'.");
 
-    private async Task<bool> IsAllowedAsync(NodeId asker, string app, CancellationToken cancellationToken) =>
-        await info.GetAsync(ManifestKeys.Current + app, cancellationToken) is { } entry && Manifest.TryRead(entry.Value, out var manifest)
-        && manifest.Allows(asker) && manifest.FindProblem(app, node.Facts.FlockId, await node.Operators.RolesAboutAsync(app, cancellationToken)) is null;
+    private static Dictionary<string, string> ReferencesOf(Manifest manifest, IEnumerable<string> names) =>
+        names.Distinct(ManifestRules.KeyComparer).ToDictionary(name => name, name => manifest.Secrets.GetValueOrDefault(name)
+            ?? throw new SecretException($"{manifest.App} has no secret '{name}'. Run 'crux secret set {manifest.App} {name}'."));
+
+    // The present manifest decides, because the asker may hold an earlier one that still has the permission.
+    private async Task DemandSharedAsync(NodeId asker, string app, string reader, CancellationToken cancellationToken)
+    {
+        if (!NameRules.Holds(reader) || !RunsApplication(asker, reader))
+            throw new SecretException($"This node does not get the secrets of {app}, because no list places their reader there.");
+        if ((await FindSignedAsync(app, cancellationToken))?.IsSharedWith(reader) != true)
+            throw new SecretException($"{reader} may not read the secrets of {app}. Run 'crux secret allow {app} --service {reader}'.");
+    }
+
+    /// <summary>The present manifest; null unless a present operator has signed it.</summary>
+    private async Task<Manifest?> FindSignedAsync(string app, CancellationToken cancellationToken)
+    {
+        if (await info.GetAsync(ManifestKeys.Current + app, cancellationToken) is not { } entry || !Manifest.TryRead(entry.Value, out var manifest))
+            return null;
+        var roles = await node.Operators.RolesAboutAsync(app, cancellationToken);
+        return manifest.FindProblem(app, node.Facts.FlockId, roles) is null ? manifest : null;
+    }
 
     private Dictionary<string, Task<Dictionary<string, string>>> Begin(string app, List<string> references, bool isAllowed)
     {
