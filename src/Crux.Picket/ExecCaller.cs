@@ -7,8 +7,30 @@ namespace Crux.Picket;
 /// <summary>The node's end of a command that the launcher runs inside an instance.</summary>
 internal static class ExecCaller
 {
-    public static async IAsyncEnumerable<ExecOutput> RunAsync(
-        LauncherLink launcher, ExecCall command, IAsyncEnumerable<ReadOnlyMemory<byte>> input, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public static IAsyncEnumerable<ExecOutput> RunAsync(
+        LauncherLink launcher, ExecCall command, IAsyncEnumerable<ReadOnlyMemory<byte>> input, CancellationToken cancellationToken)
+    {
+        var chunks = input.Where(chunk => !chunk.IsEmpty).Select(chunk => new Request { Chunk = UnsafeByteOperations.UnsafeWrap(chunk) });
+        return CallAsync(launcher, command, chunks, cancellationToken);
+    }
+
+    /// <param name="features">Those of the launcher, once it has answered.</param>
+    public static async IAsyncEnumerable<ExecOutput> RunOnTerminalAsync(
+        LauncherLink launcher, Func<IEnumerable<string>> features, ExecCall command, IAsyncEnumerable<TerminalInput> input,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        launcher.Demand();
+        await launcher.WhenAsync(1, cancellationToken);
+        if (!features().Contains(LauncherFeatures.Terminals))
+            throw new InstanceRefusedException("The node's launcher is older than release 0.3.0, and has no terminals. Leave out -t.");
+        var requests = input.Where(part => part.Resize is not null || !part.Keys.IsEmpty)
+            .Select(part => part.Resize is null ? new Request { Chunk = part.Keys } : new Request { Resize = part.Resize });
+        await foreach (var output in CallAsync(launcher, command, requests, cancellationToken))
+            yield return output;
+    }
+
+    private static async IAsyncEnumerable<ExecOutput> CallAsync(
+        LauncherLink launcher, ExecCall command, IAsyncEnumerable<Request> input, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         launcher.Demand();
         await using var call = await launcher.OpenAsync(new Request { Exec = command }, cancellationToken);
@@ -30,11 +52,11 @@ internal static class ExecCaller
         }
     }
 
-    private static async Task SendAsync(LauncherCall call, IAsyncEnumerable<ReadOnlyMemory<byte>> input, CancellationToken cancellationToken)
+    private static async Task SendAsync(LauncherCall call, IAsyncEnumerable<Request> input, CancellationToken cancellationToken)
     {
-        await foreach (var chunk in input.Where(chunk => !chunk.IsEmpty).Append(default).WithCancellation(cancellationToken))
+        await foreach (var request in input.Append(new Request { Chunk = ByteString.Empty }).WithCancellation(cancellationToken))
         {
-            if (!await call.TrySendAsync(new Request { Chunk = UnsafeByteOperations.UnsafeWrap(chunk) }, cancellationToken))
+            if (!await call.TrySendAsync(request, cancellationToken))
                 return;
         }
     }

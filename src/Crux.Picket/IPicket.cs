@@ -29,6 +29,11 @@ public interface IPicket
     /// <exception cref="InstanceRefusedException">The instance does not run.</exception>
     IAsyncEnumerable<ExecOutput> ExecAsync(string id, IEnumerable<string> command, IAsyncEnumerable<ReadOnlyMemory<byte>> input, CancellationToken cancellationToken);
 
+    /// <summary>The same on a pseudo-terminal. The command is also killed when <paramref name="input"/> ends.</summary>
+    /// <exception cref="InstanceRefusedException">The instance does not run, or the launcher is too old.</exception>
+    IAsyncEnumerable<ExecOutput> ExecOnTerminalAsync(
+        string id, IEnumerable<string> command, TerminalSpec terminal, IAsyncEnumerable<TerminalInput> input, CancellationToken cancellationToken);
+
     /// <summary>Deletes a volume with its content. An unknown one is ignored.</summary>
     /// <exception cref="InstanceRefusedException">An instance uses it.</exception>
     Task RemoveVolumeAsync(string id, CancellationToken cancellationToken);

@@ -152,6 +152,12 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         ExecCaller.RunAsync(_launcher, new ExecCall { Id = id, Command = { command } }, input, cancellationToken);
 
     /// <inheritdoc/>
+    public IAsyncEnumerable<ExecOutput> ExecOnTerminalAsync(
+        string id, IEnumerable<string> command, TerminalSpec terminal, IAsyncEnumerable<TerminalInput> input, CancellationToken cancellationToken) =>
+        ExecCaller.RunOnTerminalAsync(
+            _launcher, () => Last.Features, new ExecCall { Id = id, Command = { command }, Terminal = terminal }, input, cancellationToken);
+
+    /// <inheritdoc/>
     public async Task RemoveVolumeAsync(string id, CancellationToken cancellationToken)
     {
         if (_launcher.IsNeeded)

@@ -2,46 +2,60 @@ using System.CommandLine;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Dean;
+using Google.Protobuf;
 
 namespace Crux.Cli.Placement;
 
 /// <summary><c>crux exec</c>: runs a command inside an instance.</summary>
 internal static class ExecCommand
 {
-    private const string NoTerminal = "There is no -t, because a command gets no terminal. For a shell, use: crux exec -i NAME -- sh -i";
+    private const string Example = "For a shell, use: crux exec -it NAME -- sh";
 
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var name = UnsetVariable.Refuse(new Argument<string>("NAME") { Description = "One instance as 'crux ps' shows it, or a service for its first: web1.2, web1" });
         var arguments = new Argument<string[]>("COMMAND") { Description = "After --: a program and its arguments. No shell reads them", Arity = ArgumentArity.OneOrMore };
         var stdin = new Option<bool>("--stdin", "-i") { Description = "Pass standard input to the command" };
+        var tty = new Option<bool>("--tty", "-t") { Description = "Give the command a terminal" };
         var node = new Option<string?>("--node") { Description = "Only an instance on this node", HelpName = "NAME" };
         var command = new TaughtCommand("exec", "Runs a command inside an instance, and exits as it does.")
         {
             Arguments = { name, arguments },
-            Options = { stdin, node },
-            Examples = [("crux exec web1.0 -- ls -l", "in its folder, as its user"), ("crux exec -i db1 -- psql < dump.sql", "with input")],
+            Options = { stdin, tty, node },
+            Examples =
+            [
+                ("crux exec web1.0 -- ls -l", "in its folder, as its user"),
+                ("crux exec -i db1 -- psql < dump.sql", "with input"),
+                ("crux exec -it web1 -- sh", "a shell"),
+            ],
         };
         OperatorOrders.NeedKey(command, options);
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
         {
             var (run, parsed) = (client.Run, client.Run.Parsed);
             if (new[] { parsed.GetValue(name)!, parsed.GetValue(arguments)![0] }.FirstOrDefault(word => word.StartsWith('-')) is { } unknown)
-                throw new Failure(ExitCode.Usage, $"'{unknown}' is not an option of 'crux exec'. {NoTerminal}");
-            // The parser reads the usual "-it" as "-i" and a further word.
+                throw new Failure(ExitCode.Usage, $"'{unknown}' is not an option of 'crux exec'. {Example}");
+            // The parser reads "-ix" as "-i" and a further word.
             if (parsed.Tokens.Any(token => token.Value == "--") && parsed.Tokens.SkipWhile(token => token.Value != "--").Skip(1).Count() < parsed.GetValue(arguments)!.Length)
-                throw new Failure(ExitCode.Usage, $"Before the --, give only the name and the options of 'crux exec'. {NoTerminal}");
+                throw new Failure(ExitCode.Usage, $"Before the --, give only the name and the options of 'crux exec'. {Example}");
+            var (hasInput, hasTerminal) = (parsed.GetValue(stdin), parsed.GetValue(tty));
+            if (hasTerminal && hasInput && (!terminal.IsTyped || run.IsJson))
+                throw new Failure(ExitCode.Usage, "-it needs a terminal as standard input, and no --json. For a pipe or a file, use only -i.");
             var instance = await FindAsync(client, parsed.GetValue(name)!, parsed.GetValue(node) ?? "", stop);
             await using Stream output = terminal.OpenOutput(), error = terminal.OpenError();
+            using var keyboard = hasTerminal ? new ExecTerminal(hasInput, terminal.Variable("TERM")) : null;
             var running = SignedCall.RunAsync(
                 client, parsed.GetValue(options.OperatorKey)!, new NodeCommand { NodeId = instance.NodeId, Exec = instance.Status.Id, Arguments = { parsed.GetValue(arguments)! } },
-                parsed.GetValue(stdin) ? terminal.OpenInput() : Stream.Null, Show, stop);
+                hasInput && !hasTerminal ? terminal.OpenInput() : Stream.Null, Show, stop, terminal: keyboard);
             var code = await Task.WhenAny(running, terminal.ReaderLeaves()) == running ? await running : ExitCode.Ok;
             run.Tell(() => new ExecJson("", "", code), _ => { });
             return code;
 
             void Show(Picket.ExecOutput part)
             {
+                // A container's runtime complains outside the terminal, so nothing has added carriage returns.
+                if (part.HasError && hasTerminal)
+                    part.Error = ByteString.CopyFromUtf8(part.Error.ToStringUtf8().ReplaceLineEndings("\r\n"));
                 if (part.HasOutput || part.HasError)
                     run.Tell(() => new ExecJson(part.Output.ToStringUtf8(), part.Error.ToStringUtf8(), null), _ => (part.HasError ? part.Error : part.Output).WriteTo(part.HasError ? error : output));
             }

@@ -15,17 +15,26 @@ internal static class SignedCall
     /// <summary>Returns the command's exit code.</summary>
     /// <param name="command">With the node's id.</param>
     /// <param name="isInputAlwaysRead">The input then can't block the relaying node's other calls, and needs no connection of its own.</param>
+    /// <param name="terminal">Takes the place of <paramref name="input"/>.</param>
     public static async Task<int> RunAsync(
-        PlacementClient client, string keyPath, NodeCommand command, Stream input, Action<ExecOutput> show, CancellationToken cancellationToken, bool isInputAlwaysRead = false)
+        PlacementClient client, string keyPath, NodeCommand command, Stream input, Action<ExecOutput> show, CancellationToken cancellationToken, bool isInputAlwaysRead = false,
+        ExecTerminal? terminal = null)
     {
         using var key = OperatorOrders.Read(keyPath);
         var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
         using var call = new CommandDesk.CommandDeskClient(client.Node.Invoker).Run(cancellationToken: cancellationToken);
+        var withInput = terminal is not null || (input != Stream.Null && !isInputAlwaysRead);
         // A write fails when the node has ended the call. The reason is in the replies.
-        await call.RequestStream.WriteAsync(new CommandRequest { NodeId = command.NodeId, WithInput = input != Stream.Null && !isInputAlwaysRead }, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await call.RequestStream.WriteAsync(new CommandRequest { NodeId = command.NodeId, WithInput = withInput }, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Task? sending = null;
         await foreach (var reply in call.ResponseStream.ReadAllAsync(cancellationToken))
         {
+            if (sending is null && terminal is not null)
+            {
+                command.Terminal = reply.KnowsTerminals
+                    ? terminal.Begin()
+                    : throw new Failure(ExitCode.Refused, "The instance's node is older than release 0.3.0, and has no terminals. Leave out -t.");
+            }
             // Not awaited: a read from a keyboard can't be cancelled.
             sending ??= Task.Run(() => SendAsync(reply.Challenge), cancellationToken);
             if (reply.Output is { HasExitCode: true })
@@ -41,9 +50,12 @@ internal static class SignedCall
             {
                 var document = SignedDocument.Sign(key, CommandFormat.Kind, $"{flock.Bloc}/{flock.Flock}", next.ToByteArray());
                 await call.RequestStream.WriteAsync(new CommandRequest { Document = UnsafeByteOperations.UnsafeWrap(document) }, cancellationToken);
-                if (!next.HasExec && next.Input.IsEmpty)
+                if (!next.HasExec && next is { Input.IsEmpty: true, Terminal: null })
                     return;
-                next = new NodeCommand { NodeId = command.NodeId, Challenge = challenge, Sequence = next.Sequence + 1, Input = ByteString.CopyFrom(buffer, 0, await input.ReadAsync(buffer, cancellationToken)) };
+                var read = terminal is null
+                    ? new TerminalInput { Keys = ByteString.CopyFrom(buffer, 0, await input.ReadAsync(buffer, cancellationToken)) }
+                    : await terminal.ReadAsync(cancellationToken);
+                next = new NodeCommand { NodeId = command.NodeId, Challenge = challenge, Sequence = next.Sequence + 1, Input = read.Keys, Terminal = read.Resize };
             }
         }
     }

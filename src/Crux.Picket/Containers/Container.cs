@@ -92,8 +92,10 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
     {
         using var users = UserNamespace.Of(main, stored.User) ?? throw new InstanceRefusedException("the container is not running yet");
         var (crun, process) = (Enter(users), Path.Combine(Bundle, "process.json"));
-        File.WriteAllText(process, RuntimeConfig.Process(Load().Config, Load().User, invocation).ToJsonString());
-        return [.. crun, "exec", "--process", process, Name];
+        var json = RuntimeConfig.Process(Load().Config, Load().User, invocation);
+        var terminal = invocation.Console?.AddTo(json) ?? [];
+        File.WriteAllText(process, json.ToJsonString());
+        return [.. crun, "exec", .. terminal, "--process", process, Name];
     }
 
     private static T Refusing<T>(Func<T> read)

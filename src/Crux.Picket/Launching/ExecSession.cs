@@ -20,25 +20,34 @@ internal static class ExecSession
     private static readonly TimeSpan FullPipePause = TimeSpan.FromMilliseconds(2), ProbePeriod = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns the exit code.</summary>
-    public static int Run(Instance? instance, IReadOnlyList<string> command, KeyedLock roles, NetworkStream caller)
+    public static int Run(Instance? instance, ExecCall call, KeyedLock roles, NetworkStream caller)
     {
+        var command = call.Command;
         if (instance?.Tree is null)
             throw new InstanceRefusedException("The instance has no running process. See 'crux ps'.");
         if (command is not [{ Length: > 0 }, ..] || command.Any(argument => argument.Contains('\0')))
             throw new InstanceRefusedException("The command is empty, or contains a NUL character.");
         var (role, place) = Enumerable.Range(0, MaxSessions).Select(number => $"exec{number}").Select(name => (name, Held: roles.TryEnter(name))).FirstOrDefault(it => it.Held is not null);
         using var held = place ?? throw new InstanceRefusedException($"This node already runs {MaxSessions} commands of 'crux exec'. End one of them.");
+        caller.WriteTimeout = Timeout.Infinite;
+        if (call.Terminal is not null)
+            return new TerminalSession(instance, role, call, caller).Run();
         var (input, output, error) = (Libc.CreatePipe(), Libc.CreatePipe(), Libc.CreatePipe());
         using SafeFileHandle inReader = input.Reader, inWriter = input.Writer, outReader = output.Reader, outWriter = output.Writer, errorReader = error.Reader, errorWriter = error.Writer;
         // So that another user can open /dev/stdout and the like.
         Array.ForEach([inReader, outWriter, errorWriter], pipe => File.SetUnixFileMode(pipe, Modes.Open));
         Libc.Fcntl(inWriter, SetFlags, Libc.NonBlocking);
-        caller.WriteTimeout = Timeout.Infinite;
         using var process = instance.Enter(role, command, new(outWriter, errorWriter, inReader));
+        return Finish(process, () => Copy(process, inWriter, outReader, errorReader, caller));
+    }
+
+    /// <summary>Runs <paramref name="copy"/>, ends what is left of the command however that ends, and returns the exit code.</summary>
+    public static int Finish(ProcessHandle process, Action copy)
+    {
         int status;
         try
         {
-            Copy(process, inWriter, outReader, errorReader, caller);
+            copy();
         }
         finally
         {

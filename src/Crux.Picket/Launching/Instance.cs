@@ -48,6 +48,9 @@ internal sealed class Instance
 
     public InstanceFolder Folder { get; }
 
+    /// <summary>False if it runs as the launcher's user.</summary>
+    public bool HasOwnUser => _site.Isolation.Users;
+
     /// <summary>A copy that never changes. Reading it takes no lock.</summary>
     public InstanceView View => _view;
 
@@ -152,14 +155,14 @@ internal sealed class Instance
 
     /// <summary>Starts a further process with the uid, cgroup, files and environment of the running one.</summary>
     /// <param name="command">Null for the exec check.</param>
-    public ProcessHandle Enter(string role, IReadOnlyList<string>? command, StandardStreams streams)
+    public ProcessHandle Enter(string role, IReadOnlyList<string>? command, StandardStreams streams, Func<Invocation, Invocation>? adapt = null)
     {
         lock (_gate)
         {
             if (_tree is not { Main: { } main } tree || _exit is not null || (command is null && Spec.Check?.Kind != CheckKind.Exec))
                 throw new InstanceRefusedException("the instance is not running");
             var invocation = command is null ? _sandbox.Commands.Check(_state.Runs) : _sandbox.Commands.Exec(command, _state.Runs);
-            return _sandbox.Start(role, invocation, streams, main, process => tree.Cgroup.Add(process.Pid));
+            return _sandbox.Start(role, adapt?.Invoke(invocation) ?? invocation, streams, main, process => tree.Cgroup.Add(process.Pid));
         }
     }
 

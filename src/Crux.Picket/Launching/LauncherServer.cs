@@ -179,7 +179,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
                 supervisor.Table.RemoveVolume(request.RemoveVolume);
                 break;
             case Request.CallOneofCase.Exec:
-                return new() { Exec = new() { ExitCode = ExecSession.Run(supervisor.Table.Find(request.Exec.Id), request.Exec.Command, _execRoles, stream) } };
+                return new() { Exec = new() { ExitCode = ExecSession.Run(supervisor.Table.Find(request.Exec.Id), request.Exec, _execRoles, stream) } };
             case Request.CallOneofCase.Disk:
                 var freed = request.Disk.Prune ? supervisor.Leftovers.Prune() : 0;
                 return new() { Disk = new() { FreedBytes = freed, Users = { LauncherDiskUsers.Measure(site, supervisor.Table) } } };

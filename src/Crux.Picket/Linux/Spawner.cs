@@ -36,6 +36,9 @@ internal static unsafe partial class Spawner
         try
         {
             Demand(AddDup(actions, (streams.Input ?? input).Number(), 0) | AddDup(actions, streams.Output.Number(), 1) | AddDup(actions, (streams.Error ?? streams.Output).Number(), 2));
+            // The first terminal that the leader of a new session opens becomes its controlling terminal.
+            if (streams.Terminal is { } terminal)
+                Demand(AddOpen(actions, 0, terminal, Libc.ReadWrite, 0));
             CloseOthers(actions);
             new Span<long>(signals, OpaqueWords).Clear();
             Demand(SetMask(attributes, signals));
@@ -83,6 +86,9 @@ internal static unsafe partial class Spawner
 
     [LibraryImport(Library, EntryPoint = "posix_spawn_file_actions_adddup2")]
     private static partial int AddDup(long* actions, int from, int to);
+
+    [LibraryImport(Library, EntryPoint = "posix_spawn_file_actions_addopen", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int AddOpen(long* actions, int number, string path, int flags, uint mode);
 
     [LibraryImport(Library, EntryPoint = "posix_spawn_file_actions_addclosefrom_np")]
     private static partial int AddCloseFrom(long* actions, int first);

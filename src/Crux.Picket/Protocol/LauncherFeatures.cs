@@ -10,11 +10,14 @@ internal static class LauncherFeatures
     /// <summary>Folders, and the modes of files.</summary>
     public const string Folders = "folders";
 
+    /// <summary>A pseudo-terminal for <c>crux exec</c>.</summary>
+    public const string Terminals = "terminals";
+
     /// <summary>What a launcher of this build can do with the rights of this process.</summary>
     /// <param name="isIsolating">Whether it gives instances their own uids and mounts.</param>
     public static List<string> Find(bool isIsolating)
     {
-        List<string> features = [Gateway, Folders];
+        List<string> features = [Gateway, Folders, Terminals];
         if (isIsolating && NetworkTable.IsPossible)
             features.Add(PrivateNetwork);
         return features;

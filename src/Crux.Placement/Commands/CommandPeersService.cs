@@ -18,7 +18,7 @@ internal sealed class CommandPeersService(NodeContext node) : CommandPeers.Comma
         var (verifier, token, began) = (new CommandVerifier(node.Facts.Id, node.Facts.FlockId, key => roleOf(key)), context.CancellationToken, node.Clock.Now());
         try
         {
-            await responseStream.WriteAsync(new CommandReply { Challenge = verifier.Challenge }, token);
+            await responseStream.WriteAsync(new CommandReply { Challenge = verifier.Challenge, KnowsTerminals = true }, token);
             if (!await requestStream.MoveNext(token) || node.Clock.Now() > began + ChallengeLimit)
                 throw PlacementFault.Refused("The command did not arrive in time. Try again.");
             var target = CommandFormat.Read(requestStream.Current.Document.Memory) is { } unverified ? unverified.Exec + unverified.RemoveVolume : "";
@@ -42,7 +42,11 @@ internal sealed class CommandPeersService(NodeContext node) : CommandPeers.Comma
                 await responseStream.WriteAsync(new CommandReply { Output = new() { ExitCode = 0 } }, token);
                 return;
             }
-            await foreach (var output in node.Get<IPicket>().ExecAsync(command.Exec, command.Arguments, ReadInputAsync(requestStream, verifier, CancellationToken.None), token))
+            var (picket, input) = (node.Get<IPicket>(), ReadInputAsync(requestStream, verifier, CancellationToken.None));
+            var outputs = command.Terminal is null
+                ? picket.ExecAsync(command.Exec, command.Arguments, input.Select(part => part.Keys.Memory), token)
+                : picket.ExecOnTerminalAsync(command.Exec, command.Arguments, command.Terminal, input, token);
+            await foreach (var output in outputs)
                 await responseStream.WriteAsync(new CommandReply { Output = output }, token);
         }
         catch (Exception problem) when (problem is InstanceRefusedException or IOException or OperationCanceledException or InvalidOperationException)
@@ -51,13 +55,14 @@ internal sealed class CommandPeersService(NodeContext node) : CommandPeers.Comma
         }
     }
 
-    private static async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadInputAsync(IAsyncStreamReader<CommandRequest> requests, CommandVerifier verifier, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private static async IAsyncEnumerable<TerminalInput> ReadInputAsync(IAsyncStreamReader<CommandRequest> requests, CommandVerifier verifier, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         while (await requests.MoveNext(cancellationToken))
         {
-            if (verifier.Take(requests.Current.Document.Memory).Input is not { IsEmpty: false } input)
+            var next = verifier.Take(requests.Current.Document.Memory);
+            if (next is { Input.IsEmpty: true, Terminal: null })
                 yield break;
-            yield return input.Memory;
+            yield return next.Input.IsEmpty ? new() { Resize = next.Terminal } : new() { Keys = next.Input };
         }
         throw PlacementFault.Refused("The input was cut short, so the command was killed.");
     }

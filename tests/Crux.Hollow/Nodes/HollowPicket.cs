@@ -84,6 +84,10 @@ internal sealed class HollowPicket(NodeContext node) : INodeSystem, IPicket
         string id, IEnumerable<string> command, IAsyncEnumerable<ReadOnlyMemory<byte>> input, CancellationToken cancellationToken) =>
         throw NoProcess();
 
+    public IAsyncEnumerable<ExecOutput> ExecOnTerminalAsync(
+        string id, IEnumerable<string> command, TerminalSpec terminal, IAsyncEnumerable<TerminalInput> input, CancellationToken cancellationToken) =>
+        throw NoProcess();
+
     private static InstanceRefusedException NoProcess() => new("A hollow node has no processes and no volumes.");
 
     private Task Change(Action change)
