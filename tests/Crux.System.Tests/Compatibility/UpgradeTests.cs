@@ -90,6 +90,12 @@ public sealed class UpgradeTests
             crux exec safe1 -- {ReleasedState.PrintSecretAndData}
             """));
 
+        // An old launcher has no terminals. The old CLI changes a manifest without losing what it does not know.
+        Assert.Contains("launcher is older", await today.RunAsync("crux exec -t safe1 -- true", expected: 5));
+        await today.RunAsync("crux secret allow safe1 --service other1");
+        await mixed.Shell(Release.Old).RunAsync("crux manifest set safe1 colour=red");
+        Assert.Contains("may read the secrets: other1", await today.RunAsync("crux manifest get safe1"));
+
         // The horde still has its quota of two instances. The old release reads it also with a rule that it does not know.
         await today.RunAsync("crux horde set bank --warn host-network");
         Assert.Contains("over-quota", await today.RunAsync($"crux plan {state.BankList(3)} --horde bank", expected: 1));
