@@ -26,6 +26,7 @@ internal static class PasticheFault
     {
         RpcException { StatusCode: StatusCode.Unimplemented } => "Its fulcrum is too old to hold files.",
         RpcException answer when IsAnswer(answer) => answer.Status.Detail,
+        RpcException { StatusCode: StatusCode.Unknown } => "It answered with an error; see its log.",
         _ => "It did not answer.",
     };
 }

@@ -18,9 +18,13 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
     // A launcher that does not answer within this time is reported.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
 
+    private static readonly TimeSpan ProbePeriod = TimeSpan.FromSeconds(3);
+
     private readonly bool _isOwn = string.IsNullOrEmpty(options.Launcher);
     private readonly TaskCompletionSource _needed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Latest<LinkState> _state = new(new LinkState(0, null));
+    private readonly Latest<CancellationTokenSource> _hung = new(new CancellationTokenSource());
+    private long _revision;
 
     public string Folder { get; } = string.IsNullOrEmpty(options.Launcher) ? Launcher.FolderOf(options.StateDirectory) : Path.GetFullPath(options.Launcher);
 
@@ -53,13 +57,14 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
                 while ((await call.ReceiveAsync(stopping)).Snapshot is { } snapshot)
                 {
                     apply(snapshot);
+                    Volatile.Write(ref _revision, snapshot.Revision);
                     _state.Publish(new(snapshot.Revision, null));
                     (pause, startedAt) = (FirstPause, null);
                 }
             }
             catch (InstanceRefusedException problem)
             {
-                if (_state.Current.Revision > 0)
+                if (Interlocked.Exchange(ref _revision, 0) > 0)
                 {
                     reporter.LauncherLost();
                     Losses++;
@@ -78,12 +83,40 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
         }
     }
 
+    /// <summary>Notices a launcher that is connected and hangs. Calls then fail instead of waiting.</summary>
+    /// <param name="look">Called now and then, with whether the launcher is out of reach.</param>
+    public async Task ProbeAsync(Action<bool> look, CancellationToken stopping)
+    {
+        await _needed.Task.WaitAsync(stopping);
+        for (; ; await Task.Delay(ProbePeriod, time, stopping))
+        {
+            var probe = Volatile.Read(ref _revision) > 0 ? AskNothingAsync(stopping) : Task.CompletedTask;
+            // In steps, so that a pause of this process does not count as the launcher's.
+            for (var waited = TimeSpan.Zero; await Task.WhenAny(probe, Task.Delay(ProbePeriod, time, stopping)) != probe;)
+            {
+                stopping.ThrowIfCancellationRequested();
+                if ((waited += ProbePeriod) >= Patience && !_hung.Current.IsCancellationRequested)
+                {
+                    Fail("The launcher hangs, so no instance is started, restarted or stopped here. Run 'systemctl restart fulcrum-launcher'.");
+                    await _hung.Current.CancelAsync();
+                }
+                look(Problem is not null);
+            }
+            if (_hung.Current.IsCancellationRequested)
+            {
+                _hung.Publish(new CancellationTokenSource());
+                _state.Publish(new(Volatile.Read(ref _revision), null));
+            }
+            look(Problem is not null);
+        }
+    }
+
     /// <summary>Waits until the launcher is connected, and starts a call.</summary>
     /// <exception cref="InstanceRefusedException">The launcher can't be reached.</exception>
     public async Task<LauncherCall> OpenAsync(Request request, CancellationToken cancellationToken)
     {
         await WhenAsync(1, cancellationToken);
-        return await LauncherCall.OpenAsync(Folder, request, cancellationToken);
+        return (await LauncherCall.OpenAsync(Folder, request, cancellationToken)).EndWith(_hung.Current.Token);
     }
 
     /// <summary>A call with one reply.</summary>
@@ -109,6 +142,20 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
 
     /// <summary>Makes all calls fail, because the node has stopped.</summary>
     public void Close() => _state.Publish(new(0, "The node is stopping."));
+
+    // Every release answers for the log of an instance that does not exist.
+    private async Task AskNothingAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var call = await LauncherCall.OpenAsync(Folder, new Request { Log = new() }, cancellationToken);
+            await call.ReceiveAsync(cancellationToken);
+        }
+        catch (InstanceRefusedException)
+        {
+            // It has exited, which the watch notices.
+        }
+    }
 
     private void Fail(string problem)
     {

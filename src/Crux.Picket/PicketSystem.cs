@@ -96,6 +96,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         [
             _launcher.RunAsync(Apply, ending.Token), FollowVerdictsAsync(ending.Token), RegisterAsync(ending.Token),
             _stages.RunAsync(ending.Token), _templates.RunAsync(ending.Token), _kernel.RunAsync(ending.Token),
+            _launcher.ProbeAsync(_board.LookForExits, ending.Token),
         ];
         var first = await Task.WhenAny([.. loops, _board.Completion]);
         await ending.CancelAsync();

@@ -1,6 +1,7 @@
 using Crux.Machines.Health;
 using Crux.Machines.Registry;
 using Crux.Picket.Checks;
+using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
 using Crux.Services;
 
@@ -97,6 +98,19 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
         }
     }
 
+    /// <summary>While the launcher reports no exits, finds the processes that have ended, so that they don't count as serving.</summary>
+    public void LookForExits(bool isLauncherAway)
+    {
+        lock (_gate)
+        {
+            if (!isLauncherAway || _snapshot is null)
+                return;
+            foreach (var view in _snapshot.Instances.Where(view => ProcessStat.HasExited(view.State.Pid, view.State.StartTicks)))
+                _runs.GetValueOrDefault(RunId(view))?.HasExited = true;
+            Publish();
+        }
+    }
+
     public void Dispose()
     {
         lock (_gate)
@@ -160,7 +174,13 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
             return new(view, StatusRules.Of(view, new CheckResult(), null, hasRegistered: false), view.Spec.SelfRegistering);
         var own = sameName.FirstOrDefault(entry => Belongs(entry, view));
         run.HasRegistered |= own is not null;
-        return new(view, StatusRules.Of(view, run.Check, own, run.HasRegistered), view.Spec.SelfRegistering || run.HasRegistered);
+        var status = StatusRules.Of(view, run.Check, own, run.HasRegistered);
+        if (run.HasExited)
+        {
+            status.Phase = InstancePhase.Unhealthy;
+            status.Reason = "its process has exited, and the node's launcher does not answer";
+        }
+        return new(view, status, view.Spec.SelfRegistering || run.HasRegistered);
     }
 
     /// <summary>One process of an instance.</summary>
@@ -171,6 +191,9 @@ internal sealed class StatusBoard(Checker checker, PicketReporter reporter) : ID
         public CheckResult Check { get; set; } = new();
 
         public bool HasRegistered { get; set; }
+
+        /// <summary>Set only if the launcher has not said so.</summary>
+        public bool HasExited { get; set; }
 
         // Asynchronously, because the caller holds the lock. A source with no timer needs no disposal.
         public void Dispose() => _ = Ended.CancelAsync();

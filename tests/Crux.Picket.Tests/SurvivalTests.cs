@@ -15,6 +15,27 @@ namespace Crux.Picket.Tests;
 public sealed class SurvivalTests
 {
     [Fact]
+    public async Task A_launcher_that_hangs_is_named_and_an_instance_that_dies_meanwhile_does_not_count_as_serving()
+    {
+        const int SigStop = 19;
+        await using var lab = await StartAsync();
+        var (dying, _) = (await lab.RunAsync(Sleeper("dying")), await lab.RunAsync(Sleeper("healthy")));
+        var launcher = Launcher.FindPid(lab.LauncherFolder)!.Value;
+
+        Libc.Kill(launcher, SigStop);
+        Libc.Kill(dying.Pid, Libc.SigKill);
+        await Assert.ThrowsAsync<InstanceRefusedException>(() => lab.Picket.StartAsync(Sleeper("new"), [], Cancel));
+
+        Assert.Contains("launcher does not answer", (await lab.WhenAsync("dying", InstancePhase.Unhealthy)).Reason);
+        Assert.Contains("The launcher hangs", Assert.Single(await lab.Picket.ExamineAsync(Cancel)).What);
+        await lab.WhenAsync("healthy", InstancePhase.Serving);
+        Libc.Kill(launcher, Libc.SigCont);
+        await lab.WhenAsync("dying", status => status is { Phase: InstancePhase.Serving, Restarts: 1 });
+        await UntilAsync(async () => (await lab.Picket.ExamineAsync(Cancel)).Count == 0, "no finding");
+        await lab.RunAsync(Sleeper("new"));
+    }
+
+    [Fact]
     public async Task A_chatty_instance_keeps_its_pid_and_every_line_while_the_node_and_the_launcher_are_killed()
     {
         await using var lab = await StartAsync();

@@ -82,6 +82,40 @@ public sealed class DeanTests : IDisposable
     }
 
     [Fact]
+    public async Task An_instance_that_is_stopped_on_a_full_disk_is_not_in_the_share_after_a_reboot()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "It mounts a small disk.");
+        var share = Empty.Take(Offer(1, 1, SimulatedFlock.Sign(Web)), SimulatedFlock.Signatures)!.Stored;
+        var rest = share.Clone();
+        share.Assignments.Add(new StoredAssignment { Spec = new InstanceSpec { Id = "gone1.0.1-9" } });
+        await ShellAsync($"mount -t tmpfs -o size=64k tmpfs {_folder}");
+        try
+        {
+            var store = new ShareStore(_folder);
+            Assert.Null(store.Write(share));
+            await ShellAsync($"! cat /dev/zero >{_folder}/filler 2>/dev/null");
+
+            Assert.NotNull(store.Write(rest));
+            Assert.Equal(rest, new ShareStore(_folder).Read(out _));
+
+            File.Delete(Path.Combine(_folder, "filler"));
+            Assert.Null(store.Write(share));
+            Assert.Equal(share, new ShareStore(_folder).Read(out _));
+        }
+        finally
+        {
+            await ShellAsync($"umount {_folder}");
+        }
+
+        static async Task ShellAsync(string script)
+        {
+            using var shell = global::System.Diagnostics.Process.Start("sh", ["-c", script]);
+            await shell.WaitForExitAsync(TestContext.Current.CancellationToken);
+            Assert.Equal(0, shell.ExitCode);
+        }
+    }
+
+    [Fact]
     public void A_share_that_can_not_be_written_takes_no_new_instance()
     {
         File.WriteAllText(Path.Combine(_folder, "dean"), "in the way");

@@ -124,7 +124,13 @@ internal sealed class Download : IDisposable
         }
         catch (Exception problem) when (problem is HttpRequestException or OperationCanceledException or IOException and not DiskException)
         {
-            return _ending.IsCancellationRequested ? null : new(problem is HttpRequestException { StatusCode: HttpStatusCode.NotFound } ? "It has no copy." : "It did not answer.");
+            return _ending.IsCancellationRequested ? null : new(problem switch
+            {
+                HttpRequestException { StatusCode: HttpStatusCode.NotFound } => "It has no copy.",
+                HttpRequestException { StatusCode: not null } => "It could not read its copy.",
+                IOException => "The transfer broke off.",
+                _ => "It did not answer.",
+            });
         }
         catch (Exception problem)
         {

@@ -39,6 +39,15 @@ internal sealed record ProcessStat(bool IsZombie, int Parent, int Group, int Ses
             .Where(pid => pid > 0 && Of(pid) is { IsZombie: false } stat && matches(pid, stat)),
     ];
 
+    /// <summary>Whether a process is known to have ended. One that /proc hides from this user has not.</summary>
+    public static bool HasExited(int pid, ulong startTicks)
+    {
+        const int NoSuchProcess = 3;
+        return pid > 0 && (Of(pid) is { } stat
+            ? stat.IsZombie || stat.StartTicks != startTicks
+            : Libc.Kill(pid, 0) < 0 && System.Runtime.InteropServices.Marshal.GetLastPInvokeError() == NoSuchProcess);
+    }
+
     /// <summary>Whether the real uid of a process is <paramref name="user"/>, or in its block.</summary>
     public static bool RunsAs(int pid, uint user)
     {

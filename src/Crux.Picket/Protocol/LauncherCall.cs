@@ -6,6 +6,8 @@ namespace Crux.Picket.Protocol;
 /// <summary>The client's end of one call to a launcher. Every failure is an <see cref="InstanceRefusedException"/>.</summary>
 internal sealed class LauncherCall(NetworkStream stream) : IAsyncDisposable
 {
+    private CancellationTokenRegistration _ending;
+
     /// <summary>Connects and sends the first message.</summary>
     public static async Task<LauncherCall> OpenAsync(string folder, Request request, CancellationToken cancellationToken)
     {
@@ -57,5 +59,16 @@ internal sealed class LauncherCall(NetworkStream stream) : IAsyncDisposable
         }
     }
 
-    public ValueTask DisposeAsync() => stream.DisposeAsync();
+    /// <summary>Makes the call fail once <paramref name="token"/> is cancelled, as if the launcher had closed the connection.</summary>
+    public LauncherCall EndWith(CancellationToken token)
+    {
+        _ending = token.Register(() => stream.Socket.Shutdown(SocketShutdown.Both));
+        return this;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _ending.DisposeAsync();
+        await stream.DisposeAsync();
+    }
 }

@@ -180,7 +180,9 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
         catch (Exception problem) when (problem is IOException or SecretException or InstanceRefusedException or FormatException or UnauthorizedAccessException)
         {
             reporter.Refused(spec.Id, refusal = problem.Message);
-            mayPass = problem is SecretException || (problem is IOException && machine.Duties.Fetch.Contains(spec.Artifact));
+            // A launcher that has died during the start is soon back.
+            mayPass = problem is SecretException or InstanceRefusedException { InnerException: EndOfStreamException }
+                || (problem is IOException && machine.Duties.Fetch.Contains(spec.Artifact));
         }
         Update(() => machine.Started(spec.Id, refusal, node.Clock.Now(), mayPass));
     }

@@ -12,18 +12,22 @@ internal sealed class KeyHolderDriver(NodeContext node, IGroupInfo info, Manifes
     private static readonly TimeSpan CheckPeriod = TimeSpan.FromMinutes(1), RetryPause = TimeSpan.FromSeconds(3);
 
     /// <summary>A key arrives before its secret is stored, so an unused one is deleted only after this long.</summary>
-    private static readonly TimeSpan UnusedTime = TimeSpan.FromHours(1);
+    private static readonly TimeSpan UnusedTime = TimeSpan.FromHours(1), JoinTime = TimeSpan.FromSeconds(10);
 
     private readonly SecretKeyStore _store = new(Path.Combine(node.FlockDirectory, "secrets", "keys"));
     private readonly Signal _holdersChanged = new();
     private Dictionary<ByteString, Instant> _unusedSince = [];
     private volatile ByteString[] _missing = [];
     private volatile string? _diskProblem;
+    private long _missingSinceTicks;
 
     /// <summary>Why this node could not serve all secrets as the leader; null if it could, or is no key holder.</summary>
-    public string? Problem => _diskProblem ?? (_missing.Count(id => !_store.Keys.ContainsKey(id)) is > 0 and var count
+    public string? Problem => _diskProblem ?? (_missing.Count(id => !_store.Keys.ContainsKey(id)) is > 0 and var count && IsLasting
         ? $"No voter that answers has the keys of {count} of the stored secrets. Run 'crux secret unlock' with the root operator key."
         : null);
+
+    // The other voters don't answer a node that has just started until they count it as one of them.
+    private bool IsLasting => node.Clock.Now() - new Instant(Volatile.Read(ref _missingSinceTicks)) >= JoinTime;
 
     /// <summary>In a flock of two only one node votes, and it passes its vote on when it stops. So both hold the keys.</summary>
     public static IEnumerable<NodeId> HoldersIn(GroupSnapshot view) => view is { Size: 2, Voters.Length: 1 }
@@ -39,10 +43,10 @@ internal sealed class KeyHolderDriver(NodeContext node, IGroupInfo info, Manifes
             var (change, pause) = (_holdersChanged.Next, RetryPause);
             try
             {
-                var lacked = _missing.Length;
+                var (lacked, wasLasting) = (_missing.Length, IsLasting);
                 await (IsHolder(node.Facts.Id) ? SynchronizeAsync(stopping) : HandOverAsync(stopping));
                 // The others may not know yet that this node votes, so the first retry comes soon.
-                pause = _missing.Length > lacked ? RetryPause : CheckPeriod;
+                pause = _missing.Length > lacked || (_missing.Length > 0 && !wasLasting) ? RetryPause : CheckPeriod;
             }
             catch (RpcException)
             {
@@ -113,6 +117,8 @@ internal sealed class KeyHolderDriver(NodeContext node, IGroupInfo info, Manifes
             var (held, now) = (await FetchAsync(used, cancellationToken), node.Clock.Now());
             _unusedSince = held.Keys.Except(used).ToDictionary(id => id, id => _unusedSince.GetValueOrDefault(id, now));
             _store.Remove(_unusedSince.Where(pair => now - pair.Value > UnusedTime).Select(pair => pair.Key));
+            if (_missing.Length == 0)
+                Volatile.Write(ref _missingSinceTicks, now.Ticks);
             (_missing, _diskProblem) = ([.. used.Except(held.Keys)], null);
         }
         catch (SecretException problem)
