@@ -22,6 +22,7 @@ public sealed class UpgradeTests
         var lastOld = await mixed.LeaderAsync();
         await mixed.UpgradeAsync(mixed.NodesOf(old).Single(node => node != lastOld));
         await WorkWhileMixedAsync("0.2.0 leads two new deans", old, mixed, state);
+        await UseWhatIsNewAsync(mixed, lastOld, state);
 
         await WorkWhileMixedAsync("Today's release leads an old dean", Release.Today, mixed, state);
         await WorkWhileMixedAsync("0.2.0 leads again, and reads what today's proctor wrote", old, mixed, state);
@@ -47,6 +48,20 @@ public sealed class UpgradeTests
             ApplyWithBothClisAsync(state.Ledgers, mixed, mixed.NodesOf(Release.Old)[0]),
             ApplyWithBothClisAsync(state.Vaults, mixed, mixed.NodesOf(Release.Today)[0]));
         await state.AssertIntactAsync();
+    }
+
+    /// <summary>The old release refuses a terminal. It reads and changes records without losing what it does not know.</summary>
+    private static async Task UseWhatIsNewAsync(MixedFlock mixed, FulcrumHost oldNode, ReleasedState state)
+    {
+        var today = mixed.Shell(Release.Today, mixed.NodesOf(Release.Today)[0]);
+        var old = mixed.Shell(Release.Old, oldNode);
+        Assert.Contains("node is older", await today.RunAsync($"crux exec -t canary1 --node {oldNode.Name} -- true", expected: 5));
+
+        await today.RunAsync("crux horde set bank --warn host-network; crux secret allow owner1 --service reader1");
+        await old.RunAsync("crux horde set bank --warn fixed-ports; crux manifest set owner1 colour=red");
+        Assert.Contains("over-quota", await old.RunAsync($"crux plan {state.BankList(3)} --horde bank", expected: 1));
+        Assert.Contains("\"host-network\":\"warn\"", await today.RunAsync("crux horde show bank --json"));
+        Assert.Contains("may read the secrets: reader1", await today.RunAsync("crux manifest get owner1"));
     }
 
     private static async Task ApplyWithBothClisAsync(GrowingList list, MixedFlock mixed, FulcrumHost through)
@@ -90,14 +105,9 @@ public sealed class UpgradeTests
             crux exec safe1 -- {ReleasedState.PrintSecretAndData}
             """));
 
-        // An old launcher has no terminals. The old CLI changes a manifest without losing what it does not know.
         Assert.Contains("launcher is older", await today.RunAsync("crux exec -t safe1 -- true", expected: 5));
-        await today.RunAsync("crux secret allow safe1 --service other1");
-        await mixed.Shell(Release.Old).RunAsync("crux manifest set safe1 colour=red");
-        Assert.Contains("may read the secrets: other1", await today.RunAsync("crux manifest get safe1"));
 
-        // The horde still has its quota of two instances. The old release reads it also with a rule that it does not know.
-        await today.RunAsync("crux horde set bank --warn host-network");
+        // The horde still has its quota of two instances.
         Assert.Contains("over-quota", await today.RunAsync($"crux plan {state.BankList(3)} --horde bank", expected: 1));
         Assert.Contains("2 of 2 serving", await mixed.Shell(Release.Old).RunAsync($"crux apply {state.BankList(2)} --horde bank --wait"));
     }
