@@ -68,6 +68,34 @@ public sealed class HordeCommandTests(HordeFlock flock) : IClassFixture<HordeFlo
     }
 
     [Fact]
+    public async Task A_horde_can_demand_private_networks_and_the_doctor_warns_of_one_that_does_not()
+    {
+        await RunAsync("horde create closed --nodes all --deny host-network");
+        await RunAsync("horde create open --nodes all");
+
+        var list = flock.Write("host.khan", "run web1 x0 { exec \"/bin/true\" }");
+        await RunAsync($"apply {list} --horde closed", "lacks 'network private'", ExitCode.Refused);
+        await RunAsync($"plan {list} --horde closed", "host-network", ExitCode.No);
+        await RunAsync("doctor --json", "hordes-share-network", ExitCode.No);
+    }
+
+    [Fact]
+    public async Task A_permission_to_read_secrets_counts_only_in_its_horde()
+    {
+        await RunAsync("horde create lend --nodes label(none)");
+        var list = flock.Write("reader.khan", "run reader1 x0 {\n exec \"/bin/true\"\n env A = \"${secret.owner1/key}\"\n}");
+        await RunAsync("secret allow owner1 --service reader1");
+        await RunAsync("secret allow owner1 --service lend--reader1", "same horde", ExitCode.Usage);
+        await RunAsync($"apply {list} --horde lend", "'crux secret allow owner1 --service reader1'", ExitCode.Refused);
+
+        await RunAsync("secret allow owner1 --service reader1 --horde lend");
+        await flock.Root.RunAsync("secret set owner1 key --horde lend", "version 2", input: "horse");
+        await RunAsync($"apply {list} --horde lend");
+        await RunAsync("secret allow owner1 --service reader1 --remove --horde lend", "reader1 still reads", ExitCode.Refused);
+        await RunAsync("manifest get owner1 --horde lend --json", "\"allowedServices\":[\"reader1\"]");
+    }
+
+    [Fact]
     public async Task The_rules_for_group_info_name_an_application_by_its_horde()
     {
         await RunAsync("horde create apps --nodes all");
