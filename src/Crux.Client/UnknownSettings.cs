@@ -12,7 +12,7 @@ internal sealed partial class UnknownSettings(Action<string> warn)
     private static readonly string[] OthersKeys =
     [
         "Flock", "Bloc", "FlockFile", "Address", "Port", "Ranges", "Contacts", "Name", "Rack", "StateDirectory", "Identities",
-        "SocketRole", "SocketGroupRole", "KeyPeriod", "Precedence", "List", "Launcher", "Dns", "InstanceNetwork", "Files", "Metrics", "S3", "Etcd", "Host", "Horde", "Operator_Key",
+        "SocketRole", "SocketGroupRole", "KeyPeriod", "Precedence", "List", "Launcher", "Consent", "Dns", "InstanceNetwork", "Files", "Metrics", "S3", "Etcd", "Host", "Horde", "Operator_Key",
     ];
 
     private readonly Lock _lock = new();

@@ -89,6 +89,9 @@ public sealed class CruxNodeOptions
     /// <summary>The folder of a launcher that runs as its own service. Default: none, and the node starts a launcher in its state directory when it needs one.</summary>
     public string? Launcher { get; set; }
 
+    /// <summary>The file that allows containers mounts, devices and capabilities, for a launcher that the node starts. Default: /etc/crux/consent.</summary>
+    public string? Consent { get; set; }
+
     /// <summary>The loopback address and port on which the node answers DNS queries for the domain <c>crux</c>. Default: none.</summary>
     public string? Dns { get; set; }
 

@@ -176,9 +176,10 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
                 throw new IOException($"{runtime.Fulcrum} is missing. Install fulcrum beside this program.");
             Directory.CreateDirectory(Folder).UnixFileMode = Modes.Searchable;
             using var log = LauncherLog.Create(Folder);
+            string[] consent = string.IsNullOrEmpty(options.Consent) ? [] : ["--consent", Path.GetFullPath(options.Consent)];
             // setsid forks and exits, so the launcher is no child of this process.
             var pid = Spawner.Start(
-                [Spawner.Tool("setsid"), "--fork", runtime.Fulcrum, "launcher", "--folder", Folder, "--transient"],
+                [Spawner.Tool("setsid"), "--fork", runtime.Fulcrum, "launcher", "--folder", Folder, "--transient", .. consent],
                 [$"DOTNET_ROOT={runtime.Root}", "DOTNET_EnableDiagnostics=0", "DOTNET_gcConcurrent=0", "DOTNET_GCgen0size=200000", "MALLOC_ARENA_MAX=2"],
                 new(log));
             Libc.WaitPid(pid, out _, 0);

@@ -4,6 +4,7 @@ using Crux.Machines.Registry;
 using Crux.Node.Bootstrap;
 using Crux.Node.Systems;
 using Crux.Picket.Checks;
+using Crux.Picket.Containers;
 using Crux.Picket.Discovery;
 using Crux.Picket.Disks;
 using Crux.Picket.Kernel;
@@ -49,6 +50,8 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         var range = string.IsNullOrEmpty(context.Options.InstanceNetwork) ? InstanceRange.Default : context.Options.InstanceNetwork;
         if (InstanceRange.TryParse(range, out _networkRange) is { } problem)
             throw new Node.NodeStartException($"--instance-network: {problem}");
+        if (!string.IsNullOrEmpty(context.Options.Consent) && !string.IsNullOrEmpty(context.Options.Launcher))
+            throw new Node.NodeStartException("--consent has no effect with --launcher. Give it to 'fulcrum launcher', or use /etc/crux/consent.");
         var reporter = new PicketReporter(context.Loggers.CreateLogger("Crux.Picket"));
         _launcher = new LauncherLink(context.Options, context.Clock.Time, reporter);
         _board = new StatusBoard(new Checker(_launcher, context.Facts.Address.ToIPAddress(), context.Clock.Time), reporter);
@@ -59,15 +62,20 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     }
 
     /// <inheritdoc/>
-    public IEnumerable<string> Warnings => _warnings.Prepend(_launcher.Problem ?? Last.NetworkProblem).Where(text => text.Length > 0);
+    public IEnumerable<string> Warnings =>
+        _warnings.Prepend(Consent.Problem).Prepend(_launcher.Problem ?? Last.NetworkProblem).Where(text => text.Length > 0);
 
     /// <summary>Whether this machine has the program that runs containers.</summary>
-    public static bool HasContainerRuntime => Spawner.FindTool(Containers.Container.Runtime) is not null;
+    public static bool HasContainerRuntime => Spawner.FindTool(Container.Runtime) is not null;
 
     /// <summary>Whether instances can have private networks here. A launcher that the node has yet to start will have the node's rights.</summary>
     public bool HasPrivateNetworks =>
         (Last.Revision > 0 ? Last.Features : (IEnumerable<string>)LauncherFeatures.Find(Libc.EffectiveUser() == 0 && InstanceUsers.Range.Count > 0))
         .Contains(LauncherFeatures.PrivateNetwork);
+
+    /// <summary>Those attributes of <see cref="NodeNeeds"/> that this node has.</summary>
+    public IEnumerable<string> ContainerAttributes =>
+        NodeNeeds.Offered(Last.Revision > 0 ? Last.Features : [LauncherFeatures.ImageSettings], ContainerInit.FindProgram() is not null, Consent.Grants);
 
     /// <inheritdoc/>
     public IReadOnlyList<VolumeStatus> Volumes { get; private set; } = [];
@@ -84,6 +92,9 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
 
     /// <summary>Gets an instance's uid before its first process starts, and may refuse it. The result is disposed when the start has ended.</summary>
     internal Func<InstanceSpec, uint, CancellationToken, Task<IDisposable?>>? Starting { get; set; }
+
+    // Only for the planner and for warnings. Until a launcher has reported, the node reads the file itself.
+    private Consent Consent => Last.Revision > 0 ? Last.Consent ?? new() : new ConsentFile(_context.Options.Consent).Read();
 
     /// <summary>Simulates a power loss for the instances of a stopped node, and leaves no process or cgroup. See <see cref="Launcher.KillAll(string)"/>.</summary>
     public static void KillAll(string stateDirectory) => Launcher.KillAll(Launcher.FolderOf(stateDirectory));

@@ -195,6 +195,19 @@ public sealed class HordeTests : IDisposable
     }
 
     [Fact]
+    public void What_needs_a_nodes_consent_is_denied_until_the_horde_allows_it()
+    {
+        var list = Body("a", "run web1 {\n mount \"/srv\"\n device \"/dev/dri\"\n capability NET_ADMIN\n}");
+        list.Artifacts[0].Exec = ListFormat.ImageExec;
+        Create("a", new() { Nodes = "all" });
+        Assert.Equal(["mounts", "devices", "capabilities"], Denied());
+        Create("a", With("mounts", "allow"));
+        Assert.Equal(["devices", "capabilities"], Denied());
+
+        List<string> Denied() => [.. _flock.Preview(new() { List = list }).Admission.Violations.Where(it => it.Denied).Select(it => it.Rule)];
+    }
+
+    [Fact]
     public void A_service_follows_only_the_publishers_of_its_own_horde()
     {
         Create("a", new() { Nodes = "all", Publishers = { [OperatorRoster.KeyOf(_key.PublicKey).ToString()] = "ci" } });

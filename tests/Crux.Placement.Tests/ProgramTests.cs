@@ -52,6 +52,8 @@ public sealed class ProgramTests
     [InlineData("file \"/etc/f\" from \"t\"", "needs a relative path")]
     [InlineData("volume data at \"/data\"", "give the program ${volume.data}")]
     [InlineData("image", "web1_1 is not an image")]
+    [InlineData("user \"1000\"", "is not a container, so it can't have 'user'")]
+    [InlineData("check image", "is not a container, so it can't have 'check image'")]
     public void A_list_that_could_not_work_is_refused(string setting, string reason) =>
         Assert.Contains(reason, new IntentSnapshot().FindConflict(AppliedList.Of(new ListBody(SimulatedFlock.Body($"run web1 {{ {setting} }}")) { Templates = { ["t"] = "${all.web1}" } })), StringComparison.Ordinal);
 

@@ -15,6 +15,11 @@ internal static class LauncherCommand
         var folder = new Option<string?>("--folder") { Description = $"The launcher's own folder. Default: {DefaultFolder}.", HelpName = "DIRECTORY" };
         var state = new Option<string?>("--state") { Description = "Instead of --folder: the state directory of a node that started its own launcher.", HelpName = "DIRECTORY" };
         var user = new Option<string?>("--user") { Description = "The user that runs 'fulcrum run'. Only it and root may connect. Default: this user.", HelpName = "NAME" };
+        var consent = new Option<string?>("--consent")
+        {
+            Description = "The file that allows containers mounts, devices and capabilities. Default: /etc/crux/consent.",
+            HelpName = "FILE",
+        };
         var transient = new Option<bool>("--transient") { Description = "Exit when no instance runs and no node is connected." };
         var shutdown = new Option<bool>("--shutdown") { Description = "Stop all instances of the running launcher with SIGTERM, then SIGKILL, and wait for them." };
         var stopAll = new Option<bool>("--stop-all") { Description = "Kill the launcher and all its instances at once, as a power loss would. Stop the node first." };
@@ -28,7 +33,7 @@ internal static class LauncherCommand
               fulcrum launcher --state ./n1 --stop-all     end everything that the node in ./n1 has started
             """)
         {
-            folder, state, user, transient, shutdown, stopAll,
+            folder, state, user, consent, transient, shutdown, stopAll,
         };
         command.Validators.Add(result =>
         {
@@ -45,7 +50,7 @@ internal static class LauncherCommand
                 else if (parsed.GetValue(shutdown))
                     await Launcher.ShutDownAsync(path, asked);
                 else
-                    Launcher.Run(path, parsed.GetValue(user) is { } name ? FindUser(name) : null, parsed.GetValue(transient), Log, asked);
+                    Launcher.Run(path, parsed.GetValue(user) is { } name ? FindUser(name) : null, parsed.GetValue(transient), parsed.GetValue(consent), Log, asked);
                 return ExitCode.Ok;
             }
             catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or ArgumentException or InstanceRefusedException or OperationCanceledException)

@@ -53,6 +53,11 @@ internal sealed class NodeFlags
             Description = "The IPv4 range from which instances with 'network private' get their addresses. Default: 10.207.0.0/20.",
             HelpName = "CIDR",
         }),
+        ("Consent", new("--consent")
+        {
+            Description = "The file that allows containers mounts, devices and capabilities; not with --launcher. Default: /etc/crux/consent.",
+            HelpName = "FILE",
+        }),
         ("S3:Listen", new("--s3") { Description = "Serve the S3 API here. Needs --s3-cert, except on loopback. Default: off.", HelpName = "ADDRESS:PORT" }),
         ("S3:Certificate", new("--s3-cert") { Description = "The S3 endpoint's TLS certificate and chain, in PEM.", HelpName = "PATH" }),
         ("S3:CertificateKey", new("--s3-cert-key") { Description = "That certificate's private key, in PEM. Default: in the certificate's file.", HelpName = "PATH" }),

@@ -21,5 +21,15 @@ internal static class ImageRules
         : service.Program.Files.FirstOrDefault(file => file.Path[0] == '/')?.Path is { } path ? $"'{service.Name}' is not a container, so its file {path} needs a relative path. It is then in ${{dir}}"
         : service.Program.Folders.FirstOrDefault(folder => folder.Path[0] == '/').Path is { } place
             ? $"'{service.Name}' is not a container, so its folder {place} needs a relative path. It is then in ${{dir}}"
+        : service.Program.Container.Words is [var word, ..] ? $"'{service.Name}' is not a container, so it can't have '{word}'. {AdviceFor(word)}"
         : null;
+
+    private static string AdviceFor(string word) => word switch
+    {
+        "user" => "Remove the line: a plain program gets a uid of its own",
+        "workdir" => "Remove the line: a plain program starts in ${dir}",
+        "tmpfs" => "Remove the line: a plain program has its own $TMPDIR",
+        "mount" or "device" or "shm" => "Remove the line: a plain program sees the machine's files",
+        _ => "Remove the line, or run an image",
+    };
 }

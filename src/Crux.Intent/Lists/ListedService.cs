@@ -32,7 +32,10 @@ internal sealed record ListedService
         var binder = new ManifestBinder(written, manifest?.Values ?? ReadOnlyDictionary<string, string>.Empty);
         var mapper = new SpecMapper(binder);
         (List, Artifact, Sources, _written, _templates, _spec) = (list, artifact, sources, written, templates, mapper.Map(written.Program, artifact));
-        Statement = binder.BindPlacement() with { Needs = [.. ImageRules.NeedsOf(artifact), .. NetworkMapper.NeedsOf(written.Program)] };
+        Statement = binder.BindPlacement() with
+        {
+            Needs = [.. ImageRules.NeedsOf(artifact), .. NetworkMapper.NeedsOf(written.Program), .. ContainerMapper.NeedsOf(_spec)],
+        };
         // Part of both digests, so that a changed folder replaces the instances whatever 'on change' says.
         _spec.Folders.AddRange(folders);
         string? withoutFiles = null;

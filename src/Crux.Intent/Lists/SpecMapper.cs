@@ -23,6 +23,7 @@ internal sealed class SpecMapper(ManifestBinder binder)
     {
         var spec = MapProgram(program, artifact);
         NetworkMapper.AddTo(spec, program);
+        ContainerMapper.AddTo(spec, program);
         return spec;
     }
 

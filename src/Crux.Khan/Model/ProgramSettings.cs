@@ -15,6 +15,12 @@ public sealed record ProgramSettings
     /// <summary>Its network.</summary>
     public NetworkSettings Network { get; init; } = NetworkSettings.Default;
 
+    /// <summary>What only a container can have.</summary>
+    public ContainerSettings Container { get; init; } = ContainerSettings.Default;
+
+    /// <summary>The resource limits of each of its processes.</summary>
+    public IReadOnlyList<ProcessLimit> Ulimits { get; init; } = [];
+
     /// <summary>The health check.</summary>
     public HealthCheck? Check { get; init; }
 

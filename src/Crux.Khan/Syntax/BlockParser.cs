@@ -17,6 +17,7 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
     [
         "exec", "args", "image", "port", "check", "env", "volume", "file", "files", "on", "uses", "cpu", "memory", "disk", "restart", "retry", "stop",
         "exclusive", "update", "deadline", "watch", "follow", "envoy", "network", "drain",
+        "ulimit", .. ContainerParser.Settings,
     ];
 
     private static readonly string[] CheckKinds = ["http", "tcp", "grpc", "exec"];
@@ -24,6 +25,7 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
     private readonly ValueParser _values = new(tokens);
     private readonly ResourceParser _resources = new(tokens);
     private readonly NetworkParser _network = new(tokens);
+    private readonly ContainerParser _container = new(tokens);
     private readonly HashSet<string> _seen = [];
     private ProgramSettings _program = new() { IsJob = isJob };
 
@@ -51,6 +53,7 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
         foreach (var use in _values.VolumeUses.Where(use => _program.Volumes.All(volume => volume.Name != use.Text)))
             tokens.Report(use, $"The block declares no volume {use.Quoted}.", $"Add a line: volume {use.Text}");
         _network.Check(_program, _values.PortUses);
+        _container.Check(_program);
         return _program;
     }
 
@@ -65,7 +68,8 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
         tokens.Take();
         if (setting == "restart" && tokens.TryTake("unhealthy"))
             setting = RestartUnhealthy;
-        if (!_seen.Add(setting) && setting is not ("port" or "env" or "volume" or "file" or "files" or "uses"))
+        if (!_seen.Add(setting) && !ContainerParser.Repeatable.Contains(setting)
+            && setting is not ("port" or "env" or "volume" or "file" or "files" or "uses"))
             throw new SyntaxException(word, $"The block already has '{setting}'.", "Remove one of the two lines.");
         _program = setting switch
         {
@@ -74,6 +78,8 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
             "port" => _network.Port(_program),
             "network" => _network.Network(_program),
             "drain" => _network.Drain(_program),
+            "ulimit" => new UlimitParser(tokens).Read(_program),
+            _ when _container.Reads(setting) => _container.Read(word, _program),
             "check" => _program with { Check = Check() },
             "env" => _program with { Environment = [.. _program.Environment, Variable()] },
             "cpu" => _program with { CpuMillis = Cpu() },
@@ -124,7 +130,8 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
     private HealthCheck Check()
     {
         const string Example = "check http \"/\" on http every 5s";
-        var kind = Array.Find(CheckKinds, tokens.TryTake) ?? throw tokens.Unexpected("'http', 'tcp', 'grpc' or 'exec'", Example, CheckKinds);
+        var kind = Array.Find(CheckKinds, tokens.TryTake)
+            ?? throw tokens.Unexpected("'http', 'tcp', 'grpc', 'exec', 'image' or 'none'", Example, [.. CheckKinds, "image", "none"]);
         var check = new HealthCheck(kind, "", "", [], TimeSpan.Zero);
         if (kind == "exec")
         {

@@ -106,7 +106,7 @@ internal sealed class ResourceParser(TokenReader tokens)
             : throw new SyntaxException(number, "With this mode the program could not read its file.", "Write at least 0400.");
     }
 
-    private string Path(string example)
+    public string Path(string example)
     {
         var (token, path) = (tokens.Next, _values.PlainString("a path in quotes", example));
         var parts = path.Split('/').Where(part => part is not ("" or ".")).ToList();

@@ -9,8 +9,13 @@ internal sealed record CheckResult(bool HasPassed = false, int Failures = 0, str
     /// <summary>So many failures in a row make a serving instance unhealthy.</summary>
     public const int FailuresToUnhealthy = 2;
 
-    public bool IsHealthy => HasPassed && Failures < FailuresToUnhealthy;
+    /// <summary>An image's check may name another number than <see cref="FailuresToUnhealthy"/>.</summary>
+    public int MaxFailures { get; init; } = FailuresToUnhealthy;
+
+    public bool IsHealthy => HasPassed && Failures < MaxFailures;
 
     /// <param name="problem">Null if the check passed.</param>
-    public CheckResult After(string? problem) => problem is null ? new(HasPassed: true) : new(HasPassed, Math.Min(Failures + 1, FailuresToUnhealthy), problem);
+    public CheckResult After(string? problem) => problem is null
+        ? this with { HasPassed = true, Failures = 0, Reason = "" }
+        : this with { Failures = Math.Min(Failures + 1, MaxFailures), Reason = problem };
 }

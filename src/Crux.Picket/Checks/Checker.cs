@@ -31,13 +31,15 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
             }
         }
         var (result, retry, period) = (new CheckResult(), FirstRetry, CheckTimes.Period(check));
+        if (check.MaxFailures > 0)
+            result = result with { MaxFailures = check.MaxFailures };
         while (true)
         {
             var next = await CheckAsync(instance, result, cancellationToken);
             if (next != result)
                 report(result = next);
-            // Look again soon while the process starts, and after a first failure.
-            await Task.Delay((result.HasPassed && result.Failures != 1) || retry > period ? period : retry, time, cancellationToken);
+            // Look again soon while the process starts, and after a first failure, unless the image says how long it may fail.
+            await Task.Delay((result.HasPassed && (result.Failures != 1 || check.FromImage)) || retry > period ? period : retry, time, cancellationToken);
             retry = result.HasPassed || retry * 1.3 > LongestRetry ? LongestRetry : retry * 1.3;
         }
     }
@@ -70,8 +72,9 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
         }
     }
 
-    private static string KindOf(CheckSpec check) =>
-        check.Kind switch { CheckKind.Http => $"http {check.Path}", CheckKind.Tcp => "tcp", CheckKind.Grpc => "grpc", _ => "exec" };
+    private static string KindOf(CheckSpec check) => check.FromImage
+        ? "image (its HEALTHCHECK)"
+        : check.Kind switch { CheckKind.Http => $"http {check.Path}", CheckKind.Tcp => "tcp", CheckKind.Grpc => "grpc", _ => "exec" };
 
     private async Task<string?> ProbeAsync(InstanceView instance, CheckSpec check, CancellationToken cancellationToken)
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Crux.Node.Systems;
 using Crux.Picket.Launching;
 using Crux.Picket.Linux;
@@ -36,6 +37,8 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
             return "This machine has no crun. Run 'apt-get install crun'.";
         if (!isolation.Mounts || !UserBlocks.AreAvailable)
             return "Containers need a launcher that runs as the machine's root. Run 'systemctl enable --now fulcrum-launcher'.";
+        if (spec.Container is { Init: true } && ContainerInit.FindProgram() is null)
+            return ContainerInit.Missing;
         var first = int.Parse(File.ReadAllText($"/proc/sys/{PortSetting.Replace('.', '/')}"), CultureInfo.InvariantCulture);
         return spec.Ports.FirstOrDefault(port => !spec.PrivateNetwork && port.Number > 0 && port.Number < first) is { } low
             ? $"A container can't listen on port {low.Number} here. Add 'network private', "
@@ -43,12 +46,21 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
             : null;
     }
 
+    /// <summary>Gives a spec its image's check, if it asks for that. The image must be unpacked.</summary>
+    /// <exception cref="InstanceRefusedException">The image or its check can't be used.</exception>
+    public static void AddImageCheck(InstanceSpec spec, ArtifactStore artifacts)
+    {
+        if (spec is { Check: null, Container.ImageCheck: not ImageCheckUse.Never })
+            spec.Check = ImageCheck.Read(Refusing(() => new UnpackedImage(artifacts.PathOf(spec)!, spec)).Config.Run, spec.Container);
+    }
+
     /// <summary>Reads the image once. The first call must be outside the instance's view.</summary>
     /// <exception cref="InstanceRefusedException">The image can't be used.</exception>
-    public UnpackedImage Load() => _image ??= Refusing(() => new UnpackedImage(site.Artifacts.PathOf(stored.Start.Spec)!));
+    public UnpackedImage Load() => _image ??= Refusing(() => new UnpackedImage(site.Artifacts.PathOf(stored.Start.Spec)!, stored.Start.Spec));
 
-    /// <summary>Discards what the last run wrote, and returns a mount of the image for <see cref="PrepareRun"/>.</summary>
-    public SafeFileHandle Reset()
+    /// <summary>Discards what the last run wrote, and opens what <see cref="PrepareRun"/> mounts.</summary>
+    /// <exception cref="InstanceRefusedException">The node does not consent to what the container asks for.</exception>
+    public RunSources Reset()
     {
         if (!InstanceUsers.IsInBlock(stored.User) || !site.Isolation.Mounts || stored.User % UserBlocks.Size != 0)
             throw new InstanceRefusedException("The instance has no block of uids, which a container needs.");
@@ -56,31 +68,45 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
         Directory.CreateDirectory(Bundle);
         Directory.CreateDirectory(folder.Files);
         Own(Directory.CreateDirectory(State, Modes.Private).FullName);
-        return UserNamespace.Detach(Load().Tree.Root);
+        var image = UserNamespace.Detach(Load().Tree.Root);
+        try
+        {
+            return new(image, HostMounts.Open(stored.Start.Spec.Container ?? new(), site.Consent));
+        }
+        catch
+        {
+            image.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Returns the command that runs the container, passes signals on to it, and exits as it does.</summary>
     /// <param name="network">Its private network, which this thread has entered; null on the machine's.</param>
-    public string[] PrepareRun(SafeFileHandle image, Invocation invocation, StandardStreams streams, PrivateNetwork? network)
+    public string[] PrepareRun(RunSources sources, Invocation invocation, StandardStreams streams, PrivateNetwork? network)
     {
         var spec = stored.Start.Spec;
         using var users = network is null ? UserNamespace.Create(stored.User, site.Isolation.Group) : NetworkNamespace.OwnerOf(network.Handle);
         IEnumerable<(string Source, string Target)> shared = network is null ? SharedPaths.Select(path => (path, path)) : NameFiles.Of(folder);
         var crun = Enter(users);
-        var root = MountRoot(image, users);
+        var root = MountRoot(sources.Image, users);
         foreach (var file in spec.Files.Where(file => file.Path[0] == '/'))
             Link(Refusing(() => root.Resolve(file.Path, followLast: false)), ContainerPaths.Files + file.Path);
         // Every user of the container may open /dev/stdout.
         File.SetUnixFileMode(streams.Output, Modes.Open);
-        (string, string, bool)[] binds =
+        var container = spec.Container ?? new();
+        var replaced = spec.Files.Select(file => file.Path).Concat(container.Mounts.Select(mount => mount.Target));
+        List<BindMount> binds =
         [
-            (folder.Work, ContainerPaths.Work, true), (folder.Files, ContainerPaths.Files, false), (socketFolder, ContainerPaths.Node, false),
-            .. shared.Where(it => Libc.RealPath(it.Source) is not null && spec.Files.All(file => file.Path != it.Target))
-                .Select(it => (it.Source, it.Target, false)),
-            .. spec.Folders.Where(copy => copy.Path[0] == '/').Select(copy => (folder.Files + copy.Path, copy.Path, false)),
-            .. spec.Volumes.Select(volume => (site.Volumes.PathOf(VolumeId.Of(spec, volume)), ContainerPaths.Of(volume), true)),
+            new(folder.Work, ContainerPaths.Work, true), new(folder.Files, ContainerPaths.Files, false), new(socketFolder, ContainerPaths.Node, false),
+            .. shared.Where(it => Libc.RealPath(it.Source) is not null && !replaced.Contains(it.Target))
+                .Select(it => new BindMount(it.Source, it.Target, false)),
+            .. spec.Folders.Where(copy => copy.Path[0] == '/').Select(copy => new BindMount(folder.Files + copy.Path, copy.Path, false)),
+            .. spec.Volumes.Select(volume => new BindMount(site.Volumes.PathOf(VolumeId.Of(spec, volume)), ContainerPaths.Of(volume), true)),
+            .. sources.Host.Attach(Bundle, users, stored.User),
         ];
-        var bundle = RuntimeConfig.Bundle(RuntimeConfig.Process(Load().Config, Load().User, invocation), root.Root, binds);
+        if (container.Init)
+            binds.Add(new(ContainerInit.FindProgram() ?? throw new InstanceRefusedException(ContainerInit.Missing), ContainerPaths.Init, false));
+        var bundle = RuntimeConfig.Bundle(container, ProcessOf(invocation, isMain: true), root.Root, binds);
         if (network is not null)
             RuntimeConfig.AddPrivateNetwork(bundle, NetworkLayout.HostNameOf(spec));
         File.WriteAllText(Path.Combine(Bundle, "config.json"), bundle.ToJsonString());
@@ -92,7 +118,7 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
     {
         using var users = UserNamespace.Of(main, stored.User) ?? throw new InstanceRefusedException("the container is not running yet");
         var (crun, process) = (Enter(users), Path.Combine(Bundle, "process.json"));
-        var json = RuntimeConfig.Process(Load().Config, Load().User, invocation);
+        var json = ProcessOf(invocation, isMain: false);
         var terminal = invocation.Console?.AddTo(json) ?? [];
         File.WriteAllText(process, json.ToJsonString());
         return [.. crun, "exec", .. terminal, "--process", process, Name];
@@ -109,6 +135,9 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
             throw new InstanceRefusedException($"The image can't be run. {problem.Message}");
         }
     }
+
+    private JsonObject ProcessOf(Invocation invocation, bool isMain) =>
+        RuntimeConfig.Process(stored.Start.Spec, Load().Config, Load().User, invocation, isMain);
 
     private void Own(string path) => Libc.GiveTo(path, stored.User, stored.User);
 

@@ -20,7 +20,7 @@ public sealed class ImageConfig
     {
         if ((string?)json?["os"] is var system && system != "linux")
             throw new InvalidDataException($"It is an image for {system ?? "no operating system"}, not for Linux.");
-        var run = json!["config"];
+        var run = Run = json!["config"];
         (Entrypoint, Command, Environment) = (Strings(run?[nameof(Entrypoint)]), Strings(run?["Cmd"]), Strings(run?["Env"]));
         (User, Directory, StopSignal) = ((string?)run?[nameof(User)] ?? "", "/" + ((string?)run?["WorkingDir"])?.TrimStart('/'), SignalOf((string?)run?[nameof(StopSignal)] ?? ""));
         (Arch, Layers) = (ArchOf((string?)json["architecture"] ?? ""), [.. Strings(json["rootfs"]?["diff_ids"]).Select(Checksum.Parse)]);
@@ -33,6 +33,9 @@ public sealed class ImageConfig
 
     /// <summary>The checksums of the uncompressed layers, lowest first.</summary>
     public IReadOnlyList<Checksum> Layers { get; }
+
+    /// <summary>Its <c>config</c> object, for what is read only on demand.</summary>
+    internal JsonNode? Run { get; }
 
     internal IReadOnlyList<string> Entrypoint { get; }
 
@@ -64,7 +67,7 @@ public sealed class ImageConfig
     /// <summary>A node's <c>arch</c> for an architecture as images name it.</summary>
     public static string ArchOf(string architecture) => architecture switch { "amd64" => "x64", "386" => "x86", _ => architecture };
 
-    private static string[] Strings(JsonNode? array) => [.. array?.AsArray().Select(item => (string?)item ?? "") ?? []];
+    internal static string[] Strings(JsonNode? array) => [.. array?.AsArray().Select(item => (string?)item ?? "") ?? []];
 
     private static int SignalOf(string text) => text.ToUpperInvariant().Replace("SIG", "", StringComparison.Ordinal).Split('+') switch
     {

@@ -7,8 +7,9 @@ namespace Crux.Picket.Containers;
 internal sealed record ImageUser(uint User, uint Group, IReadOnlyList<uint> Groups, string Home)
 {
     /// <summary>Looks an image's <c>USER</c> up in the lines of its <c>/etc/passwd</c> and <c>/etc/group</c>.</summary>
+    /// <param name="isListed">Whether the text comes from a <c>user</c> line instead.</param>
     /// <exception cref="InstanceRefusedException">The image has no such user or group.</exception>
-    public static ImageUser Find(string text, IEnumerable<string> passwd, IEnumerable<string> group)
+    public static ImageUser Find(string text, IEnumerable<string> passwd, IEnumerable<string> group, bool isListed)
     {
         var names = text.Split(':', 2);
         var name = names[0] is "" or "root" ? "0" : names[0];
@@ -20,6 +21,8 @@ internal sealed record ImageUser(uint User, uint Group, IReadOnlyList<uint> Grou
 
         uint Id(string number) => uint.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id < UserBlocks.Size
             ? id
-            : throw new InstanceRefusedException($"The image's USER is '{text}', which is neither in its /etc/passwd and /etc/group nor a number below {UserBlocks.Size}. Build it with another.");
+            : throw new InstanceRefusedException(
+                $"{(isListed ? "The 'user'" : "The image's USER")} is '{text}', which is neither in the image's /etc/passwd and /etc/group "
+                + $"nor a number below {UserBlocks.Size}. Name another in a 'user' line.");
     }
 }

@@ -14,40 +14,48 @@ internal static class RuntimeConfig
     private static readonly string[] Namespaces = ["mount", "pid", "ipc"];
 
     /// <exception cref="InstanceRefusedException">Neither the image nor the list names a program.</exception>
-    public static JsonObject Process(ImageConfig image, ImageUser user, Invocation invocation)
+    public static JsonObject Process(InstanceSpec spec, ImageConfig image, ImageUser user, Invocation invocation, bool isMain)
     {
-        var given = invocation.Arguments;
+        var (given, container) = (invocation.Arguments, spec.Container ?? new());
         string[] arguments = given[0].Length > 0 ? [.. given] : [.. image.Entrypoint, .. given.Count > 1 ? given.Skip(1) : image.Command];
         if (arguments.Length == 0)
             throw new InstanceRefusedException("The image has neither ENTRYPOINT nor CMD. Add an 'exec' line.");
         string[] variables = [.. invocation.Environment.Select(it => $"{it.Key}={it.Value}"), .. image.Environment.Reverse(), $"PATH={CommandLine.SystemPath}", $"HOME={user.Home}"];
-        var held = user.User == 0 ? Capabilities : [];
         return new()
         {
-            ["args"] = Strings(arguments),
+            ["args"] = Strings(isMain && container.Init ? [ContainerPaths.Init, "--", .. arguments] : arguments),
             ["env"] = Strings(variables.DistinctBy(variable => variable.Split('=', 2)[0])),
-            ["cwd"] = image.Directory,
+            ["cwd"] = container.Directory.Length > 0 ? container.Directory : image.Directory,
             ["user"] = new JsonObject { ["uid"] = user.User, ["gid"] = user.Group, ["additionalGids"] = new JsonArray([.. user.Groups.Append(UserNamespace.SharedGroup).Select(id => (JsonNode)id)]) },
-            ["capabilities"] = new JsonObject { ["bounding"] = Strings(Capabilities), ["permitted"] = Strings(held), ["effective"] = Strings(held) },
+            ["capabilities"] = CapabilitiesOf(user, [.. container.Capabilities.Select(name => $"CAP_{name}")]),
+            ["rlimits"] = new JsonArray([.. spec.Ulimits.Select(Limit)]),
             ["noNewPrivileges"] = true,
         };
     }
 
-    public static JsonObject Bundle(JsonObject process, string root, IEnumerable<(string Source, string Target, bool IsWritable)> binds) => new()
+    public static JsonObject Bundle(ContainerSpec container, JsonObject process, string root, IEnumerable<BindMount> binds)
     {
-        ["ociVersion"] = "1.0.2",
-        ["process"] = process,
-        ["root"] = new JsonObject { ["path"] = root },
-        ["mounts"] = new JsonArray(
-        [
-            Mount("proc", "proc", "/proc", "nodev", "noexec"),
-            Mount("tmpfs", "tmpfs", "/dev", "mode=755", "size=1m"),
-            Mount("devpts", "devpts", "/dev/pts", "noexec", "newinstance", "ptmxmode=0666", "mode=0620"),
-            Mount("tmpfs", "shm", "/dev/shm", "nodev", "mode=1777"),
-            .. binds.OrderBy(bind => bind.Target, StringComparer.Ordinal).Select(bind => Mount("bind", bind.Source, bind.Target, "rbind", "nodev", bind.IsWritable ? "rw" : "ro")),
-        ]),
-        ["linux"] = new JsonObject { ["namespaces"] = new JsonArray([.. Namespaces.Select(type => new JsonObject { ["type"] = type })]) },
-    };
+        var linux = new JsonObject { ["namespaces"] = new JsonArray([.. Namespaces.Select(type => new JsonObject { ["type"] = type })]) };
+        if (container.Seccomp)
+            linux["seccomp"] = SeccompFilter.Create(isAdministrator: container.Capabilities.Contains("SYS_ADMIN"));
+        var chosen = binds.Select(Bind).Concat(container.Tmpfs.Select(it => Tmpfs("tmpfs", it.Path, it.SizeBytes)));
+        return new()
+        {
+            ["ociVersion"] = "1.0.2",
+            ["process"] = process,
+            ["root"] = new JsonObject { ["path"] = root },
+            ["mounts"] = new JsonArray(
+            [
+                Mount("proc", "proc", "/proc", "nodev", "noexec"),
+                Mount("tmpfs", "tmpfs", "/dev", "mode=755", "size=1m"),
+                Mount("devpts", "devpts", "/dev/pts", "noexec", "newinstance", "ptmxmode=0666", "mode=0620"),
+                Tmpfs("shm", "/dev/shm", container.SharedMemoryBytes),
+                // An outer one first, so that it hides no inner one.
+                .. chosen.OrderBy(mount => (string?)mount["destination"], StringComparer.Ordinal),
+            ]),
+            ["linux"] = linux,
+        };
+    }
 
     /// <summary>Gives the container a host name, and a <c>/sys</c> that shows its own interfaces.</summary>
     public static void AddPrivateNetwork(JsonObject bundle, string hostName)
@@ -59,6 +67,30 @@ internal static class RuntimeConfig
         // Runtimes read their limits there.
         mounts.Insert(1, Mount("bind", "/sys/fs/cgroup", "/sys/fs/cgroup", "rbind", "nodev", "ro"));
     }
+
+    // A user other than root keeps a capability across exec only if it is ambient.
+    private static JsonObject CapabilitiesOf(ImageUser user, string[] added)
+    {
+        string[] all = [.. Capabilities.Union(added)];
+        var (held, ambient) = user.User == 0 ? (all, []) : (added, added);
+        return new()
+        {
+            ["bounding"] = Strings(all),
+            ["permitted"] = Strings(held),
+            ["effective"] = Strings(held),
+            ["inheritable"] = Strings(ambient),
+            ["ambient"] = Strings(ambient),
+        };
+    }
+
+    private static JsonObject Limit(UlimitSpec limit) =>
+        new() { ["type"] = $"RLIMIT_{limit.Resource.ToUpperInvariant()}", ["soft"] = limit.Soft, ["hard"] = limit.Hard };
+
+    private static JsonObject Bind(BindMount bind) =>
+        Mount("bind", bind.Source, bind.Target, "rbind", bind.HasDevices ? "noexec" : "nodev", bind.IsWritable ? "rw" : "ro");
+
+    private static JsonObject Tmpfs(string name, string target, long sizeBytes) =>
+        Mount("tmpfs", name, target, ["nodev", "mode=1777", .. sizeBytes > 0 ? [$"size={sizeBytes}"] : Array.Empty<string>()]);
 
     private static JsonObject Mount(string type, string source, string target, params string[] options) =>
         new() { ["type"] = type, ["source"] = source, ["destination"] = target, ["options"] = Strings([.. options, "nosuid"]) };

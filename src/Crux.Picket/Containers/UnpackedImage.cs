@@ -11,11 +11,15 @@ internal sealed class UnpackedImage
     /// <summary>A longer list of users or groups is ignored.</summary>
     private const int MaxTableBytes = 1 << 20;
 
-    public UnpackedImage(string folder)
+    private readonly bool _isUserListed;
+
+    /// <param name="spec">Its <c>user</c> replaces the image's.</param>
+    public UnpackedImage(string folder, InstanceSpec spec)
     {
         using var json = File.OpenRead(Path.Combine(folder, ConfigName));
         (Config, Tree) = (ImageConfig.Read(json), new RootedTree(Path.Combine(folder, RootName)));
-        User = ImageUser.Find(Config.User, ReadTable("/etc/passwd"), ReadTable("/etc/group"));
+        _isUserListed = spec.Container is { User.Length: > 0 };
+        User = ImageUser.Find(_isUserListed ? spec.Container.User : Config.User, ReadTable("/etc/passwd"), ReadTable("/etc/group"), _isUserListed);
     }
 
     public ImageConfig Config { get; }
@@ -47,9 +51,14 @@ internal sealed class UnpackedImage
     }
 
     /// <summary>The owner and the mode for a new volume: those of the image's directory at its place, unless that is missing or root's.</summary>
-    public (uint User, uint Group, UnixFileMode Mode) AccessAt(string path) => Tree.Resolve(path) is var place && Directory.Exists(place) && Libc.OwnersOf(place) is { User: > 0 } owners
-        ? (owners.User, owners.Group, File.GetUnixFileMode(place))
-        : (User.User, User.Group, Modes.Listable);
+    /// <remarks>With a <c>user</c> line, that user is always the owner.</remarks>
+    public (uint User, uint Group, UnixFileMode Mode) AccessAt(string path)
+    {
+        var place = Tree.Resolve(path);
+        if (!Directory.Exists(place) || Libc.OwnersOf(place) is not { User: > 0 } owners)
+            return (User.User, User.Group, Modes.Listable);
+        return _isUserListed ? (User.User, User.Group, File.GetUnixFileMode(place)) : (owners.User, owners.Group, File.GetUnixFileMode(place));
+    }
 
     private string[] ReadTable(string path) => new FileInfo(Tree.Resolve(path)) is { Exists: true, Length: <= MaxTableBytes } file ? File.ReadAllLines(file.FullName) : [];
 }

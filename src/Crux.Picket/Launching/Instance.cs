@@ -208,7 +208,7 @@ internal sealed class Instance
                 Supervise(tree, now, ready);
             if (_tree is null)
                 Advance(now);
-            var due = _exit is not null ? now + PauseMs
+            var due = _exit is not null || _state is { Phase: InstancePhase.Stopping, DrainDueBootMs: 0, HasInit: true } ? now + PauseMs
                 : _state is { Phase: InstancePhase.Stopping, DrainDueBootMs: > 0 } ? _state.DrainDueBootMs
                 : _state.Phase is InstancePhase.Backoff or InstancePhase.Stopping ? Math.Max(_state.DueBootMs, now + PauseMs)
                 : long.MaxValue;
@@ -241,7 +241,7 @@ internal sealed class Instance
         _state.DrainDueBootMs = 0;
         _state.DueBootMs = now + Lifecycle.StopMsOf(Spec);
         Save();
-        _tree?.Terminate();
+        _tree?.BeginStop();
         return true;
     }
 
@@ -252,8 +252,8 @@ internal sealed class Instance
             _exit = (tree.Main?.Reap(), tree.Cgroup.ReadCounts());
         if (_exit is not { } exit)
         {
-            if (_state is { Phase: InstancePhase.Stopping, DrainDueBootMs: 0 } && now >= _state.DueBootMs)
-                tree.Kill();
+            if (_state is { Phase: InstancePhase.Stopping, DrainDueBootMs: 0 })
+                tree.ContinueStop(isOverdue: now >= _state.DueBootMs);
             return;
         }
         if (_state.Phase == InstancePhase.Stopping && (_state.DrainDueBootMs > 0 || (now < _state.DueBootMs && tree.TerminateOthers())))
@@ -319,7 +319,7 @@ internal sealed class Instance
             _log.Open(OwnUser);
             using var output = _log.OpenWriter();
             _state.Network = _sandbox.PrepareNetwork();
-            (_state.Stale, _state.StopSignal) = (false, _sandbox.StopSignal);
+            (_state.Stale, _state.StopSignal, _state.HasInit) = (false, _sandbox.StopSignal, Spec.Container is { Init: true });
             var main = _sandbox.Start("main", _sandbox.Commands.Main(++_state.Runs), new(output), beside: null, process =>
             {
                 (_state.Phase, _state.Pid, _state.StartTicks) = (InstancePhase.Starting, process.Pid, process.StartTicks);
@@ -333,7 +333,7 @@ internal sealed class Instance
                 if (!Lifecycle.MayRun(Spec, LeaseMs + Lifecycle.LeaseKillMs, Libc.BootMs))
                     throw new IOException("The lease ran out during the start.");
             });
-            _tree = new ProcessTree(main, cgroup, OwnUser, _state.StopSignal);
+            _tree = new ProcessTree(main, cgroup, OwnUser, _state.StopSignal, _state.HasInit);
         }
         catch
         {

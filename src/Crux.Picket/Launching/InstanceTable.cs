@@ -102,6 +102,7 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
         try
         {
             site.Artifacts.Ensure(spec, archive);
+            Container.AddImageCheck(spec, site.Artifacts);
             Replace(previous, call, address, announce);
         }
         finally
@@ -265,7 +266,7 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
 
     private void PrepareVolume(StoredSpec stored, VolumeSpec volume, string path)
     {
-        var (user, group, mode) = stored.Start.Spec.Image ? new UnpackedImage(site.Artifacts.PathOf(stored.Start.Spec)!).AccessAt(ContainerPaths.Of(volume)) : (0, 0, Modes.Private);
+        var (user, group, mode) = stored.Start.Spec.Image ? new UnpackedImage(site.Artifacts.PathOf(stored.Start.Spec)!, stored.Start.Spec).AccessAt(ContainerPaths.Of(volume)) : (0, 0, Modes.Private);
         if (site.Isolation.Users)
             Libc.GiveTo(path, stored.User + user, stored.User + group);
         File.SetUnixFileMode(path, mode);

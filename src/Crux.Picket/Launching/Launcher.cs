@@ -19,8 +19,9 @@ public static class Launcher
     /// <summary>Runs the launcher. It changes the umask and the groups of the process, which must exit when this returns.</summary>
     /// <param name="nodeUser">The uid that may connect besides root; null for this process's own.</param>
     /// <param name="transient">Whether to return when there is neither a running instance nor a node.</param>
+    /// <param name="consent">The file that allows mounts, devices and capabilities; null for the default.</param>
     /// <exception cref="IOException">The folder can't be used, or another launcher uses it.</exception>
-    public static void Run(string folder, uint? nodeUser, bool transient, Action<string> log, CancellationToken stopping)
+    public static void Run(string folder, uint? nodeUser, bool transient, string? consent, Action<string> log, CancellationToken stopping)
     {
         _ = Libc.Umask(FileMask);
         log = NeverFailing(log);
@@ -31,7 +32,10 @@ public static class Launcher
         LauncherLock.Sign(held);
         var isolation = Isolation.Find();
         var artifacts = Path.Combine(folder, "artifacts");
-        var site = new LauncherSite(folder, nodeUser ?? Libc.EffectiveUser(), isolation, DotnetRuntime.Find(), new ArtifactStore(artifacts), log);
+        var site = new LauncherSite(folder, nodeUser ?? Libc.EffectiveUser(), isolation, DotnetRuntime.Find(), new ArtifactStore(artifacts), log)
+        {
+            Consent = new(consent),
+        };
         foreach (var parent in new[] { artifacts, site.Instances, LauncherSite.VolumesIn(folder) })
             Directory.CreateDirectory(parent).UnixFileMode = isolation.ParentMode;
         site.Trash.Prepare();
@@ -138,6 +142,8 @@ public static class Launcher
                 idleAt = After(IdleLimit);
             else if (transient && Libc.BootMs >= idleAt)
                 return;
+            if (site.Consent.Refresh())
+                supervisor.Changed();
             try
             {
                 supervisor.Trim();

@@ -1,3 +1,4 @@
+using Crux.Picket.Containers;
 using Crux.Picket.Networks;
 using Crux.Picket.Protocol;
 
@@ -10,6 +11,8 @@ namespace Crux.Picket.Launching;
 internal sealed record LauncherSite(string Folder, uint NodeUser, Isolation Isolation, DotnetRuntime Runtime, ArtifactStore Artifacts, Action<string> Log)
 {
     public string Instances => InstancesIn(Folder);
+
+    public ConsentFile Consent { get; init; } = new(null);
 
     public VolumeStore Volumes { get; } = new(VolumesIn(Folder));
 

@@ -1,4 +1,5 @@
 using Crux.Node.Systems;
+using Crux.Picket.Containers;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
 
@@ -9,10 +10,15 @@ namespace Crux.Picket.Launching;
 /// <param name="main">Null if it exited while no launcher ran.</param>
 /// <param name="user">Null if the instance has no uid of its own.</param>
 /// <param name="stopSignal">0 for SIGTERM.</param>
-internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user, int stopSignal = 0)
+/// <param name="hasInit">Whether the main process is the runtime of a container with an init.</param>
+internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user, int stopSignal = 0, bool hasInit = false)
 {
+    private const int SigStop = 19;
+
+    private readonly int _stopSignal = stopSignal > 0 ? stopSignal : Libc.SigTerm;
+    private readonly bool _holdsInit = hasInit && ContainerInit.CanBeFound;
     private volatile bool _leaseEnded;
-    private bool _areOthersSignalled;
+    private bool _areOthersSignalled, _isSignalOwed;
 
     public ProcessHandle? Main => main;
 
@@ -24,14 +30,44 @@ internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user
     /// <summary>Finds the processes that an earlier launcher recorded. Null if none was running, or if the machine has restarted since.</summary>
     public static ProcessTree? Adopt(InstanceState state) => state.BootId != ProcessStat.BootId || state.Pid == 0
         ? null
-        : new(ProcessHandle.Adopt(state.Pid, state.StartTicks), new Cgroup([.. state.Cgroups]), Libc.EffectiveUser() == 0 && InstanceUsers.IsInstance(state.User) ? state.User : null, state.StopSignal);
+        : new(
+            ProcessHandle.Adopt(state.Pid, state.StartTicks),
+            new Cgroup([.. state.Cgroups]),
+            Libc.EffectiveUser() == 0 && InstanceUsers.IsInstance(state.User) ? state.User : null,
+            state.StopSignal,
+            state.HasInit);
+
+    /// <summary>Asks the program to stop. Call <see cref="ContinueStop"/> from then on: with an init, every few milliseconds.</summary>
+    /// <remarks>Only one thread at a time may call these two and <see cref="TerminateOthers"/>.</remarks>
+    public void BeginStop()
+    {
+        if (!_holdsInit)
+        {
+            Terminate();
+            return;
+        }
+        _isSignalOwed = true;
+        ContinueStop(isOverdue: false);
+    }
+
+    /// <summary>Takes the next step of a stop while the main process runs. It goes by the processes, so a new launcher can take over.</summary>
+    /// <remarks>
+    /// An init exits with its program, and the kernel then kills the rest of the container. So the init is suspended until they have had their turn.
+    /// </remarks>
+    public void ContinueStop(bool isOverdue)
+    {
+        if (isOverdue)
+            Kill();
+        else if (_holdsInit && !LeaseEnded && main is not null && ContainerInit.Of(main.Pid) is { } init)
+            StepWith(init, main);
+    }
 
     /// <summary>Sends the stop signal to the main process, which should stop its children, and then SIGCONT to all.</summary>
     public void Terminate()
     {
         if (main is null)
             return;
-        main.Signal(stopSignal > 0 ? stopSignal : Libc.SigTerm);
+        main.Signal(_stopSignal);
         // A process that has had SIGSTOP handles no signal until it continues.
         main.Signal(Libc.SigCont);
         var members = cgroup.Exists ? cgroup.Members() : [-main.Pid];
@@ -40,14 +76,7 @@ internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user
 
     /// <summary>After the main process has exited: sends the stop signal to the others, once. Returns whether any is alive.</summary>
     /// <remarks>A wrapper script dies of the signal without passing it on.</remarks>
-    public bool TerminateOthers()
-    {
-        var members = Members();
-        if (!_areOthersSignalled)
-            members.ForEach(pid => Libc.Kill(pid, stopSignal > 0 ? stopSignal : Libc.SigTerm));
-        _areOthersSignalled = true;
-        return members.Count > 0;
-    }
+    public bool TerminateOthers() => TerminateOnce(Members());
 
     /// <summary>Sends SIGKILL to all. Returns whether any was still alive.</summary>
     public bool Kill()
@@ -62,6 +91,39 @@ internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user
 
     /// <summary>Closes the handle of the main process.</summary>
     public void Close() => main?.Dispose();
+
+    private static bool IsAlive(int pid) => ProcessStat.Of(pid) is { IsZombie: false };
+
+    private void StepWith(ContainerInit init, ProcessHandle runtime)
+    {
+        List<int> Others() => [.. Members().Except([runtime.Pid, init.Pid])];
+        if (_isSignalOwed)
+        {
+            _isSignalOwed = false;
+            Libc.Kill(init.Pid, SigStop);
+            Libc.Kill(init.Children[0], _stopSignal);
+            Others().ForEach(pid => Libc.Kill(pid, Libc.SigCont));
+        }
+        else if (IsAlive(init.Children[0]))
+        {
+            // A program may wait for an orphan to disappear, so the init runs whenever it has one to reap.
+            Libc.Kill(init.Pid, init.Children.Skip(1).All(IsAlive) ? SigStop : Libc.SigCont);
+        }
+        else if (!TerminateOnce(Others()))
+        {
+            Libc.Kill(init.Pid, Libc.SigCont);
+            // Only now, because the runtime passes this signal on to the init.
+            runtime.Signal(Libc.SigCont);
+        }
+    }
+
+    private bool TerminateOnce(List<int> processes)
+    {
+        if (!_areOthersSignalled)
+            processes.ForEach(pid => Libc.Kill(pid, _stopSignal));
+        _areOthersSignalled = true;
+        return processes.Count > 0;
+    }
 
     private List<int> Members()
     {

@@ -79,19 +79,20 @@ internal sealed class Sandbox
         Libc.Demand(Libc.Flock(gate, Libc.LockExclusive), $"lock {gatePath}");
         string[] first = [Spawner.Tool("flock"), "--no-fork", "--shared", gatePath, link, "--no-new-privs"];
         // Out here, because the instance's view hides the images and the trash.
-        using var image = beside is null ? _container?.Reset() : null;
+        using var sources = beside is null ? _container?.Reset() : null;
         var pid = Inside(invocation, () =>
         {
             var network = JoinNetwork();
             if (_container is null)
                 return StartProgram(first, invocation, streams);
-            var crun = beside is null ? _container.PrepareRun(image!, invocation, streams, network) : _container.PrepareExec(beside, invocation);
+            var crun = beside is null ? _container.PrepareRun(sources!, invocation, streams, network) : _container.PrepareExec(beside, invocation);
             return Spawner.Start([.. first, "--", .. crun], [], streams);
         });
         ProcessHandle? process = null;
         try
         {
             process = ProcessHandle.OfChild(pid);
+            ProcessLimits.Apply(pid, _stored.Start.Spec.Ulimits, onlyRaise: _container is not null);
             admit(process);
             File.CreateSymbolicLink(link, Spawner.Tool("setpriv"));
             Libc.Flock(gate, Libc.Unlock);

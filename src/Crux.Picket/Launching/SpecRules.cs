@@ -1,4 +1,5 @@
 using Crux.Pastiche;
+using Crux.Picket.Containers;
 
 namespace Crux.Picket.Launching;
 
@@ -27,7 +28,8 @@ internal static class SpecRules
             return "The limits 'cpu', 'memory' and 'stop within' can't be negative.";
         if (spec.Environment.Any(variable => !IsVariableName(variable.Name)))
             return "The name of an environment variable needs letters, digits, '_', '.', ':' or '-', and must start with a letter or '_'.";
-        return FindPortProblem(spec) ?? FindCheckProblem(spec) ?? FindResourceProblem(spec) ?? FindTextProblem(spec);
+        return FindPortProblem(spec) ?? FindCheckProblem(spec) ?? FindResourceProblem(spec) ?? FindTextProblem(spec)
+            ?? ContainerRules.FindProblem(spec);
     }
 
     private static bool IsInner(string path) => !path.Contains('\0') && path.Split('/').All(part => part is not ("" or "." or ".."));

@@ -78,6 +78,7 @@ internal sealed class Supervisor : IDisposable
         Warnings = { _site.Isolation.Warnings },
         NetworkProblem = _site.Networks.Warning ?? "",
         Features = { _site.Features },
+        Consent = _site.Consent.Last,
         HasGateway = _site.Gateways.IsWanted,
         Group = _site.Isolation.Group,
         Volumes = { _site.Volumes.All },

@@ -7,5 +7,6 @@ internal static class CheckTimes
 
     public static TimeSpan Period(CheckSpec check) => TimeSpan.FromMilliseconds(check.PeriodMs > 0 ? Math.Max(MinPeriodMs, check.PeriodMs) : DefaultPeriodMs);
 
-    public static TimeSpan Timeout(CheckSpec check) => TimeSpan.FromMilliseconds(Math.Clamp(Period(check).TotalMilliseconds, MinTimeoutMs, MaxTimeoutMs));
+    public static TimeSpan Timeout(CheckSpec check) => TimeSpan.FromMilliseconds(
+        check.TimeoutMs > 0 ? check.TimeoutMs : Math.Clamp(Period(check).TotalMilliseconds, MinTimeoutMs, MaxTimeoutMs));
 }

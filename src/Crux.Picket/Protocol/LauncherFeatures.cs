@@ -13,11 +13,16 @@ internal static class LauncherFeatures
     /// <summary>A pseudo-terminal for <c>crux exec</c>.</summary>
     public const string Terminals = "terminals";
 
+    /// <summary>It knows a spec's <c>container</c> and <c>ulimits</c>.</summary>
+    public const string ImageSettings = "image-settings";
+
+    public static bool NeedsImageSettings(InstanceSpec spec) => spec.Container is not null || spec.Ulimits.Count > 0;
+
     /// <summary>What a launcher of this build can do with the rights of this process.</summary>
     /// <param name="isIsolating">Whether it gives instances their own uids and mounts.</param>
     public static List<string> Find(bool isIsolating)
     {
-        List<string> features = [Gateway, Folders, Terminals];
+        List<string> features = [Gateway, Folders, Terminals, ImageSettings];
         if (isIsolating && NetworkTable.IsPossible)
             features.Add(PrivateNetwork);
         return features;
@@ -30,6 +35,8 @@ internal static class LauncherFeatures
             return "'network private' needs the program nft, and a launcher of release 0.3.0 that runs as root. See docs/networks.md.";
         if ((spec.Folders.Count > 0 || spec.Files.Any(file => file.HasMode)) && !features.Contains(Folders))
             return "'files' and 'mode' need a launcher of release 0.3.0. See docs/upgrading.md.";
+        if (NeedsImageSettings(spec) && !features.Contains(ImageSettings))
+            return "Its container settings or 'ulimit' need a launcher of release 0.3.0. Run 'systemctl restart fulcrum-launcher'.";
         return null;
     }
 }

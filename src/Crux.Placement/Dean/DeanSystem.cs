@@ -78,6 +78,8 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
                 attributes[ImageRules.RuntimeAttribute] = "installed";
             if (node.Get<IPicket>() is PicketSystem { HasPrivateNetworks: true })
                 attributes[NetworkMapper.Attribute] = "possible";
+            foreach (var key in (node.Get<IPicket>() as PicketSystem)?.ContainerAttributes ?? [])
+                attributes[key] = "yes";
             _attributes = attributes;
         }
         catch (InvalidOperationException)

@@ -25,7 +25,7 @@ internal sealed class PicketLab : IAsyncDisposable
         new SystemEntry("proxy", context => new ProxySystem(context)),
         new SystemEntry("dns", context => new DnsSystem(context)))
     {
-        Configure = (_, options) => (options.Launcher, options.Dns) = (launcher, options.Name == "n1" ? dns : null),
+        Configure = (_, options) => (options.Launcher, options.Dns, options.Consent) = (launcher, options.Name == "n1" ? dns : null, Consent),
     };
 
     /// <summary>Whether instances get their own uids here. They don't in a user namespace with one uid.</summary>
@@ -34,6 +34,9 @@ internal sealed class PicketLab : IAsyncDisposable
     public static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     public SystemsFlock Flock { get; }
+
+    /// <summary>The consent file of the nodes that start from now on.</summary>
+    public string? Consent { get; set; }
 
     public PicketSystem Picket => PicketOf(1);
 

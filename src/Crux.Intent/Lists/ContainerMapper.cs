@@ -1,0 +1,47 @@
+using Crux.Khan.Model;
+using Crux.Picket;
+using Crux.Picket.Containers;
+
+namespace Crux.Intent.Lists;
+
+/// <summary>Maps what a block says about its container, and its <c>ulimit</c> lines.</summary>
+internal static class ContainerMapper
+{
+    /// <summary>What the node must offer for the settings that <see cref="AddTo"/> has added.</summary>
+    public static IEnumerable<NodeSet> NeedsOf(InstanceSpec spec) => NodeNeeds.Of(spec).Select(need =>
+        new NodeSet.Union([.. need.Attributes.Select(key => new NodeSet.Label(key))]) { Text = need.Text });
+
+    /// <summary>Sets nothing for a list that release 0.2.0 could read, so that its digest stays the same.</summary>
+    public static void AddTo(InstanceSpec spec, ProgramSettings program)
+    {
+        spec.Ulimits.AddRange(program.Ulimits.OrderBy(limit => limit.Resource, StringComparer.Ordinal)
+            .Select(limit => new UlimitSpec { Resource = limit.Resource, Soft = limit.Soft, Hard = limit.Hard }));
+        if (spec.Image && Map(program) is var container && container.CalculateSize() > 0)
+            spec.Container = container;
+    }
+
+    private static ContainerSpec Map(ProgramSettings program)
+    {
+        var (settings, isPrivate) = (program.Container, program.Network.IsPrivate);
+        return new()
+        {
+            User = settings.User,
+            Directory = settings.Directory,
+            Tmpfs = { settings.Tmpfs.Select(it => new TmpfsSpec { Path = it.Path, SizeBytes = it.SizeBytes }) },
+            SharedMemoryBytes = settings.SharedMemoryBytes,
+            Init = settings.HasInit ?? isPrivate,
+            Seccomp = settings.HasSeccomp ?? isPrivate,
+            ImageCheck = settings.HasImageCheck switch
+            {
+                true => ImageCheckUse.Required,
+                // An image's check is meant for its server, not for a job that borrows the image.
+                null when isPrivate && program is { Check: null, IsJob: false } => ImageCheckUse.IfAny,
+                _ => ImageCheckUse.Never,
+            },
+            CheckPeriodMs = (int)settings.CheckPeriod.TotalMilliseconds,
+            Mounts = { settings.Mounts.Select(it => new MountSpec { Source = it.Source, Target = it.Target, ReadOnly = it.IsReadOnly }) },
+            Devices = { settings.Devices.Select(it => new MountSpec { Source = it.Source, Target = it.Target }) },
+            Capabilities = { settings.Capabilities.Order(StringComparer.Ordinal) },
+        };
+    }
+}

@@ -1,0 +1,44 @@
+namespace Crux.Khan.Model;
+
+/// <summary>What a block says that only a container can have. Zero, null and empty mean that it says nothing.</summary>
+public sealed record ContainerSettings
+{
+    /// <summary>The settings of a block that says nothing.</summary>
+    public static ContainerSettings Default { get; } = new();
+
+    /// <summary>The first words of its lines, such as <c>tmpfs</c> or <c>check image</c>.</summary>
+    public IReadOnlyList<string> Words { get; init; } = [];
+
+    /// <summary><c>USER</c> or <c>USER:GROUP</c>, by name or by number.</summary>
+    public string User { get; init; } = "";
+
+    /// <summary>The working directory.</summary>
+    public string Directory { get; init; } = "";
+
+    /// <summary>File systems in memory; the size 0 is the kernel's default.</summary>
+    public IReadOnlyList<(string Path, long SizeBytes)> Tmpfs { get; init; } = [];
+
+    /// <summary>The size of <c>/dev/shm</c>.</summary>
+    public long SharedMemoryBytes { get; init; }
+
+    /// <summary>Whether an init has pid 1.</summary>
+    public bool? HasInit { get; init; }
+
+    /// <summary>Whether system calls are filtered.</summary>
+    public bool? HasSeccomp { get; init; }
+
+    /// <summary>True for <c>check image</c>, and false for <c>check none</c>.</summary>
+    public bool? HasImageCheck { get; init; }
+
+    /// <summary>Takes the place of the interval of the image's check.</summary>
+    public TimeSpan CheckPeriod { get; init; }
+
+    /// <summary>Files and directories of the node, each with its path in the container.</summary>
+    public IReadOnlyList<(string Source, string Target, bool IsReadOnly)> Mounts { get; init; } = [];
+
+    /// <summary>Devices of the node, or directories of them.</summary>
+    public IReadOnlyList<(string Source, string Target)> Devices { get; init; } = [];
+
+    /// <summary>Further capabilities, without the prefix <c>CAP_</c>.</summary>
+    public IReadOnlyList<string> Capabilities { get; init; } = [];
+}

@@ -1,0 +1,173 @@
+using Crux.Khan.Model;
+
+namespace Crux.Khan.Syntax;
+
+/// <summary>Reads the settings of one block that only a container can have.</summary>
+internal sealed class ContainerParser(TokenReader tokens)
+{
+    private const int MaxOfAKind = 32, MaxUserNameLength = 32, MaxId = 65_535;
+    private const long MinSizeBytes = 4096;
+
+    public static readonly string[] Settings = ["user", "workdir", "tmpfs", "shm", "init", "seccomp", "mount", "device", "capability"];
+
+    /// <summary>The settings that a block may have several times.</summary>
+    public static readonly string[] Repeatable = ["tmpfs", "mount", "device", "capability", "ulimit"];
+
+    private static readonly string[] Capabilities =
+    [
+        "AUDIT_CONTROL", "AUDIT_READ", "AUDIT_WRITE", "BLOCK_SUSPEND", "BPF", "CHECKPOINT_RESTORE", "CHOWN", "DAC_OVERRIDE",
+        "DAC_READ_SEARCH", "FOWNER", "FSETID", "IPC_LOCK", "IPC_OWNER", "KILL", "LEASE", "LINUX_IMMUTABLE", "MAC_ADMIN", "MAC_OVERRIDE",
+        "MKNOD", "NET_ADMIN", "NET_BIND_SERVICE", "NET_BROADCAST", "NET_RAW", "PERFMON", "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYSLOG",
+        "SYS_ADMIN", "SYS_BOOT", "SYS_CHROOT", "SYS_MODULE", "SYS_NICE", "SYS_PACCT", "SYS_PTRACE", "SYS_RAWIO", "SYS_RESOURCE", "SYS_TIME",
+        "SYS_TTY_CONFIG", "WAKE_ALARM",
+    ];
+
+    private readonly ValueParser _values = new(tokens);
+    private readonly ResourceParser _resources = new(tokens);
+    private readonly List<(Token At, string Path)> _targets = [];
+
+    /// <summary>Whether this class reads the line whose first word has just been taken.</summary>
+    public bool Reads(string setting) =>
+        Settings.Contains(setting) || (setting == "check" && (tokens.Next.Is("image") || tokens.Next.Is("none")));
+
+    public ProgramSettings Read(Token word, ProgramSettings program)
+    {
+        var before = program.Container;
+        if (before.Words.Count(word.Is) == MaxOfAKind)
+            throw new SyntaxException(word, $"A block has at most {MaxOfAKind} {word.Quoted} lines.", "Remove some.");
+        var words = (word.Is("check") ? $"check {tokens.Next.Text}" : word.Text).ToLowerInvariant();
+        var after = words switch
+        {
+            "user" => before with { User = User() },
+            "workdir" => before with { Directory = Directory() },
+            "tmpfs" => before with { Tmpfs = [.. before.Tmpfs, Tmpfs()] },
+            "shm" => before with { SharedMemoryBytes = Size("shm 1GiB") },
+            "init" => before with { HasInit = Switch(word) },
+            "seccomp" => before with { HasSeccomp = Switch(word) },
+            "mount" => before with { Mounts = [.. before.Mounts, Mount()] },
+            "device" => before with { Devices = [.. before.Devices, Device()] },
+            "capability" => before with { Capabilities = [.. before.Capabilities, Capability(before)] },
+            _ => ImageCheck(before),
+        };
+        return program with { Container = after with { Words = [.. before.Words, words] } };
+    }
+
+    /// <summary>Reports what only the whole block shows.</summary>
+    public void Check(ProgramSettings program)
+    {
+        foreach (var (at, path) in _targets)
+        {
+            if (program.Volumes.Any(volume => volume.Path == path) || program.Folders.Any(folder => folder.Path == path))
+                tokens.Report(at, $"A volume or a folder is at {at.Quoted} too.", "Change or remove one of the two lines.");
+            if (program.Files.FirstOrDefault(file => IsWithin(file.Path, path))?.Path is { } hidden)
+                tokens.Report(at, $"{at.Quoted} would hide the file {hidden}.", "Put the file somewhere else.");
+        }
+    }
+
+    private static bool IsWithin(string inner, string outer) => $"{inner}/".StartsWith($"{outer}/", StringComparison.Ordinal);
+
+    private static bool IsUserName(string name) =>
+        name.Length is > 0 and <= MaxUserNameLength && name[0] != '-' && (name.All(char.IsAsciiDigit)
+            ? int.TryParse(name, provider: null, out var id) && id <= MaxId
+            : name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.'));
+
+    private string User()
+    {
+        const string Example = "user \"1000:1000\"";
+        var (token, user) = (tokens.Next, _values.PlainString("a user in quotes", Example));
+        var advice = $"Write USER or USER:GROUP, each a name in the image or a number up to {MaxId}: {Example}";
+        return user.Split(':', 2).All(IsUserName) ? user : throw new SyntaxException(token, $"{token.Quoted} is not a user.", advice);
+    }
+
+    private string Directory()
+    {
+        const string Example = "workdir \"/srv\"";
+        return tokens.Next.Text == "\"/\"" ? _values.PlainString("a path in quotes", Example) : Absolute(Example);
+    }
+
+    private (string, long) Tmpfs()
+    {
+        const string Example = "tmpfs \"/tmp\" 256MiB";
+        var (token, path) = (tokens.Next, Absolute(Example));
+        if (path == "/dev/shm")
+            throw new SyntaxException(token, "Every container has /dev/shm.", "Set its size with: shm 1GiB");
+        return (Target(token, path), tokens.AtLineEnd || tokens.Next.Is("}") ? 0 : Size(Example));
+    }
+
+    private (string, string, bool) Mount()
+    {
+        var (source, target) = SourceAndTarget("mount \"/srv/films\" at \"/films\" read-only", isDevice: false);
+        if (tokens.Next.Kind == TokenKind.Word && !tokens.Next.Is("read-only"))
+            throw tokens.Unexpected("'at', 'read-only' or the end of the line", $"mount \"{source}\" at \"{target}\" read-only", "read-only");
+        return (source, target, tokens.TryTake("read-only"));
+    }
+
+    private (string, string) Device() => SourceAndTarget("device \"/dev/dri\"", isDevice: true);
+
+    private (string Source, string Target) SourceAndTarget(string example, bool isDevice)
+    {
+        var (token, source) = Place();
+        if (source.Contains('"', StringComparison.Ordinal))
+            throw new SyntaxException(token, "A node can't consent to a path with a quote in it.", "Rename it, or name the directory above.");
+        var (at, target) = tokens.TryTake("at") ? Place() : (token, source);
+        return (source, Target(at, target));
+
+        (Token, string) Place()
+        {
+            var (place, path) = (tokens.Next, Absolute(example));
+            return isDevice == path.StartsWith("/dev/", StringComparison.Ordinal) || (!isDevice && IsWithin(path, "/dev/shm"))
+                ? (place, path)
+                : throw new SyntaxException(
+                    place,
+                    isDevice ? $"{place.Quoted} is not below /dev." : "A device does not work through 'mount'.",
+                    isDevice ? $"For example: {example}" : $"Write: device \"{path}\"");
+        }
+    }
+
+    private string Target(Token at, string path)
+    {
+        if (path == "/dev" || IsWithin(path, "/proc") || IsWithin(path, "/sys") || IsWithin(path, "/crux"))
+            throw new SyntaxException(at, $"{at.Quoted} belongs to the container's runtime.", "Choose another path in the container.");
+        if (_targets.Exists(other => other.Path == path))
+            throw new SyntaxException(at, $"{at.Quoted} conflicts with an earlier line.", "Change or remove one of them.");
+        _targets.Add((at, path));
+        return path;
+    }
+
+    private string Capability(ContainerSettings before)
+    {
+        const string Example = "capability NET_ADMIN";
+        var token = tokens.Next;
+        var name = Array.Find(Capabilities, it => tokens.TryTake(it) || tokens.TryTake($"CAP_{it}"))
+            ?? throw tokens.Unexpected("the name of a capability", Example, Capabilities);
+        return before.Capabilities.Contains(name)
+            ? throw new SyntaxException(token, $"The block already has 'capability {name}'.", "Remove one of the two lines.")
+            : name;
+    }
+
+    private ContainerSettings ImageCheck(ContainerSettings before)
+    {
+        var isWanted = tokens.Take().Is("image");
+        var period = isWanted && tokens.TryTake("every")
+            ? _values.Duration(TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "from 100ms to 1h")
+            : default;
+        return before with { HasImageCheck = isWanted, CheckPeriod = period };
+    }
+
+    private bool Switch(Token word) =>
+        tokens.TryTake("on") || (tokens.TryTake("off") ? false : throw tokens.Unexpected("'on' or 'off'", $"{word.Text} on", "on", "off"));
+
+    private long Size(string example)
+    {
+        var number = tokens.Next;
+        var bytes = number.Kind == TokenKind.Number ? _values.Size() : throw tokens.Unexpected("a size", example);
+        // The kernel would take the size 0 for no limit.
+        return bytes >= MinSizeBytes ? bytes : throw new SyntaxException(number, "No file fits into that.", "Write at least 4KiB.");
+    }
+
+    private string Absolute(string example)
+    {
+        var (token, path) = (tokens.Next, _resources.Path(example));
+        return path[0] == '/' ? path : throw new SyntaxException(token, $"{token.Quoted} is not an absolute path.", $"For example: {example}");
+    }
+}

@@ -1,0 +1,28 @@
+using Crux.Picket.Protocol;
+
+namespace Crux.Picket.Containers;
+
+/// <summary>The attributes by which the planner knows that a node can run a spec's container settings and limits. It does no IO.</summary>
+public static class NodeNeeds
+{
+    private const string InitAttribute = "container-init", ConsentPrefix = "consent ";
+
+    /// <summary>For each need: the attributes of which a node must have one, and why a node without is left out.</summary>
+    public static IEnumerable<(IEnumerable<string> Attributes, string Text)> Of(InstanceSpec spec)
+    {
+        if (LauncherFeatures.NeedsImageSettings(spec))
+            yield return ([LauncherFeatures.ImageSettings], "its container settings or 'ulimit' need a launcher of release 0.3.0");
+        if (spec.Container is { Init: true })
+            yield return ([InitAttribute], $"its init needs {ContainerInit.Program}, which is not installed ('init off' does without)");
+        foreach (var grants in ConsentRules.NeedsOf(spec.Container))
+            yield return (grants.Select(grant => ConsentPrefix + grant), $"the node's consent file lacks '{grants[^1]}'");
+    }
+
+    /// <summary>The attributes of a node.</summary>
+    internal static IEnumerable<string> Offered(IEnumerable<string> features, bool hasInit, IEnumerable<string> grants) =>
+    [
+        .. features.Where(feature => feature == LauncherFeatures.ImageSettings),
+        .. hasInit ? [InitAttribute] : Array.Empty<string>(),
+        .. grants.Select(grant => ConsentPrefix + grant),
+    ];
+}

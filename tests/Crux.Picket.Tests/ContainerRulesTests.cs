@@ -1,0 +1,49 @@
+using System.Text.Json.Nodes;
+using Crux.Picket.Containers;
+
+namespace Crux.Picket.Tests;
+
+/// <summary>The consent file and an image's check, without a launcher.</summary>
+public sealed class ContainerRulesTests
+{
+    [Theory]
+    [InlineData("  mount \"/srv/my #1/\"\tread-only # \"films\"", "mount \"/srv/my #1\" read-only")]
+    [InlineData("device \"/dev\"", "device \"/dev\"")]
+    [InlineData("capability CAP_NET_ADMIN # for \"vpn1\"", "capability NET_ADMIN")]
+    [InlineData("mount /srv", null)]
+    [InlineData("mount \"/\"", null)]
+    [InlineData("mount \"/srv/..\"", null)]
+    [InlineData("mount \"/srv\" readonly", null)]
+    [InlineData("mount \"/srv\" \"read-only\"", null)]
+    [InlineData("mount \"/srv", null)]
+    [InlineData("device \"/devices\"", null)]
+    [InlineData("capability net_admin", null)]
+    public void A_line_of_the_consent_file_is_a_grant_or_is_named_and_ignored(string line, string? grant)
+    {
+        var consent = ConsentRules.Parse($"# A comment.\n\n{line}\r\ncapability KILL", "f");
+
+        Assert.Equal(grant is null ? ["capability KILL"] : [grant, "capability KILL"], consent.Grants);
+        Assert.Equal(grant is null, consent.Problem.StartsWith("Line 3 of f", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("""{"Healthcheck":{"Test":["CMD","a","b c"]}}""", "a|b c 30000 30000 3")]
+    [InlineData("""{"Healthcheck":{"Test":["CMD-SHELL","a b"],"Interval":1,"Timeout":900000000000,"Retries":1}}""", "/bin/sh|-c|a b 100 60000 1")]
+    [InlineData("""{"Healthcheck":{"Test":["CMD-SHELL","a"],"Interval":-1},"Shell":["bash","-ec"]}""", "bash|-ec|a 30000 30000 3")]
+    [InlineData("""{"Healthcheck":{"Test":["NONE"]}}""", null)]
+    [InlineData("""{"Healthcheck":null}""", null)]
+    public void An_images_check_becomes_an_exec_check(string json, string? expected) => Assert.Equal(
+        expected,
+        ImageCheck.Read(JsonNode.Parse(json), new()) is { } it
+            ? $"{string.Join('|', it.Command.Select(word => word.Parts[0].Literal))} {it.PeriodMs} {it.TimeoutMs} {it.MaxFailures}"
+            : null);
+
+    [Theory]
+    [InlineData("""{"Test":["CMD"]}""")]
+    [InlineData("""{"Test":["CMD",""]}""")]
+    [InlineData("""{"Test":"true"}""")]
+    [InlineData("""{"Test":["CMD","a"],"Interval":"5s"}""")]
+    [InlineData("7")]
+    public void A_malformed_check_is_refused(string json) =>
+        Assert.Throws<InstanceRefusedException>(() => ImageCheck.Read(JsonNode.Parse($$"""{"Healthcheck":{{json}} }"""), new()));
+}
