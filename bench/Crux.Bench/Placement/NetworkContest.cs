@@ -64,7 +64,9 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
             return
             [
                 await RequestsUnderChange.CountAsync(flock, crux, cancellationToken),
-                new("start of a container with a private network", ProgramsContest.Ratio(starts, "podman run", "ms"), "<= 0.4x", starts.Picket <= 0.4 * starts.Podman),
+                new(
+                    "start of a container with a private network", ProgramsContest.Ratio(starts, "podman run", "ms"),
+                    "<= 0.4x", starts.Picket <= 0.4 * starts.Podman),
                 .. speeds, .. memory,
             ];
         }
@@ -89,7 +91,9 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
     private static string Calls(string host, int port) => $"ab -q -n {Connections} -c 4 http://{host}:{port}/";
 
     private static double CallsPerSecond(string output) =>
-        Number(output, @"^Failed requests: +(\d+)") == 0 ? Number(output, @"^Requests per second: +([\d.]+)") : throw new InvalidOperationException(output);
+        Number(output, @"^Failed requests: +(\d+)") == 0
+            ? Number(output, @"^Requests per second: +([\d.]+)")
+            : throw new InvalidOperationException(output);
 
     private Task<string> OnAsync(int host, string script) => ProgramsContest.ShellAsync(flock.Lab, host, script, cancellationToken);
 
@@ -125,7 +129,8 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
         ];
     }
 
-    private static async Task<(double Ours, double Theirs)> InTurnsAsync(Func<string, double> read, Func<Task<string>> ours, Func<Task<string>> theirs) =>
+    private static async Task<(double Ours, double Theirs)> InTurnsAsync(
+        Func<string, double> read, Func<Task<string>> ours, Func<Task<string>> theirs) =>
         await ProgramsContest.InTurnsAsync(0, 1, async side => read(await (side == 0 ? ours() : theirs())));
 
     // The machine's other memory does not change meanwhile, and most of a namespace is the kernel's.
@@ -148,7 +153,9 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
         await crux.CruxAsync(["delete", "private", "--wait"], cancellationToken);
         return
         [
-            new("memory for each private instance", FormattableString.Invariant($"{more:0.00} MB more: {each[1]:0.00} against {each[0]:0.00}"), "<= 0.5 MB more", more <= 0.5),
+            new(
+                "memory for each private instance", FormattableString.Invariant($"{more:0.00} MB more: {each[1]:0.00} against {each[0]:0.00}"),
+                "<= 0.5 MB more", more <= 0.5),
             new("gateways on three nodes with no 'uses' and no private network", $"{gateways}", "0", gateways == 0),
             Row.OfCount($"the gateway's memory (PSS) with {Sleepers} private instances", FormattableString.Invariant($"{gateway:0} MB")),
         ];

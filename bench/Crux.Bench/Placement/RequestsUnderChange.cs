@@ -46,7 +46,8 @@ internal static class RequestsUnderChange
             await node.Process.WaitForExitAsync(PlacementContest.Limit, cancellationToken);
             node.Start();
             await flock.WhenWholeAsync(flock.Nodes, PlacementContest.Limit, cancellationToken);
-            await Eventually.HoldsAsync(PlacementContest.Limit, async () => await IsRegisteredAsync() ? null : "web1 does not serve.", cancellationToken);
+            await Eventually.HoldsAsync(
+                PlacementContest.Limit, async () => await IsRegisteredAsync() ? null : "web1 does not serve.", cancellationToken);
         }
         for (var round = 1; round <= Rollouts; round++)
             await ApplyAsync(round);
@@ -54,12 +55,14 @@ internal static class RequestsUnderChange
             .Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonElement.Parse(line).GetProperty("text").GetString()).ToList();
         var failed = lines.FindAll(line => line != "whole");
         var what = $"failed requests of 200 ms through 'uses', in {Restarts} restarts of the daemons and {Rollouts} rollouts";
-        return new(what, $"{failed.Count} of {lines.Count:N0}{string.Concat(failed.Take(1).Select(line => $": {line}"))}", "0", failed.Count == 0 && lines.Count > 0);
+        var example = failed is [var first, ..] ? $": {first}" : "";
+        return new(what, $"{failed.Count} of {lines.Count:N0}{example}", "0", failed.Count == 0 && lines.Count > 0);
 
         async Task<bool> IsRegisteredAsync()
         {
             var lookup = flock.Nodes[0].Crux("lookup", "web1");
-            return await lookup.WaitForExitAsync(PlacementContest.Limit, cancellationToken) == 0 && lookup.Out.Contains("node2", StringComparison.Ordinal);
+            return await lookup.WaitForExitAsync(PlacementContest.Limit, cancellationToken) == 0
+                && lookup.Out.Contains("node2", StringComparison.Ordinal);
         }
 
         async Task ApplyAsync(int version)

@@ -52,7 +52,8 @@ internal sealed class TemplateDriver(NodeContext node, StatusBoard board, Launch
             await using var timer = node.Clock.Time.CreateTimer(_ => changes.Writer.TryWrite(true), null, TimeSpan.Zero, LookPeriod);
             while (await changes.Reader.ReadAsync(stopping) && board.Current.Where(IsFollower).ToList() is { Count: > 0 } followers)
             {
-                watches.Follow([.. followers.SelectMany(it => it.View.Spec.Listed.SelectMany(service => QueryOf(it.View.Spec, service).Candidates)).Select(it => it.ToString())]);
+                var queries = followers.SelectMany(it => it.View.Spec.Listed.Select(service => QueryOf(it.View.Spec, service)));
+                watches.Follow([.. queries.SelectMany(query => query.Candidates).Select(selector => selector.ToString())]);
                 KeepOnly([.. followers.Select(it => it.Status.Id)]);
                 foreach (var instance in followers.Where(TakesSignals))
                     await RefreshAsync(instance.View.Spec, stopping);

@@ -22,7 +22,8 @@ internal sealed class CallerIdentity(NodeLink node) : IDisposable
     private readonly ConcurrentDictionary<(string Caller, ByteString Destination), Enrolled> _last = [];
     private readonly Lazy<GrpcChannel> _channel = new(() => GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
     {
-        HttpClient = new HttpClient(new SocketsHttpHandler { UseProxy = false, ConnectCallback = (_, token) => ConnectAsync(node.Facts.State.Socket, token) }),
+        HttpClient = new HttpClient(
+            new SocketsHttpHandler { UseProxy = false, ConnectCallback = (_, token) => ConnectAsync(node.Facts.State.Socket, token) }),
         DisposeHttpClient = true,
     }));
 

@@ -25,7 +25,8 @@ internal static class ConnectionRules
             : verdict.IsPermitted ? ""
             : $"The trust rules don't let {NameOf(caller)} connect to {NameOf(target)}. "
                 + $"See 'crux trust why {NameOf(caller)} {NameOf(target)} {Method[1..]}'.";
-        return new() { Caller = callerName, Target = targetName, News = verdict.IsNews, Denied = verdict.Ground == TrustGround.Denied, Problem = problem };
+        var isDenied = verdict.Ground == TrustGround.Denied;
+        return new() { Caller = callerName, Target = targetName, News = verdict.IsNews, Denied = isDenied, Problem = problem };
 
         string NameOf(TrustParty party) => party.Group == group ? party.Name : party.ToString();
 

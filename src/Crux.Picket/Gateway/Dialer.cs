@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Security;
 using Crux.Picket.Linux;
 using Crux.Picket.Proxy;
 using Crux.Protos;
@@ -32,7 +33,8 @@ internal sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tu
             }
             catch (Exception problem) when (ConnectionEnd.IsBreak(problem) && !cancellationToken.IsCancellationRequested)
             {
-                var reason = limit.IsCancellationRequested ? "It did not answer in time." : (problem as RpcException)?.Status.Detail ?? problem.Message;
+                var reason = limit.IsCancellationRequested ? "It did not answer in time."
+                    : (problem as RpcException)?.Status.Detail ?? problem.Message;
                 if (entry.VanishedBootMs == 0)
                     first ??= $"{entry.Instance} on {entry.NodeName}: {reason}";
                 if (problem is InstanceGoneException)
@@ -76,8 +78,9 @@ internal sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tu
     {
         _ = NetAddress.TryParse(entry.Address, out var address);
         IdentityStatement? statement = null;
-        var end = await Outbound.ConnectAsync(
-            node.Facts.Address, address, async tls => statement = await identity.AuthenticateAsync(tls, caller, entry, cancellationToken), cancellationToken);
+        var end = await Outbound.ConnectAsync(node.Facts.Address, address, GreetAsync, cancellationToken);
         return open.Watch(end, entry.Node, address, facts => !ConnectionRules.IsRevoked(facts, entry.Node, statement!));
+
+        async Task GreetAsync(SslStream tls) => statement = await identity.AuthenticateAsync(tls, caller, entry, cancellationToken);
     }
 }

@@ -20,7 +20,9 @@ internal sealed class GatewayFacts
         _routes = state.Routes.ToDictionary(route => (route.Horde, route.Service));
         _callers = state.Callers.DistinctBy(caller => caller.Pin).ToDictionary(caller => caller.Pin);
         _hosts = [.. state.Callers.Select(caller => caller.Host)];
-        _members = before is not null && ReferenceEquals(state.Membership, before.State.Membership) ? before._members : [.. state.Membership?.Members ?? []];
+        _members = before is not null && ReferenceEquals(state.Membership, before.State.Membership)
+            ? before._members
+            : [.. state.Membership?.Members ?? []];
         Rules = ReferenceEquals(state.Rules, before?.State.Rules) ? before?.Rules
             : state.Rules is not null && RuleSetCodec.TryRead(state.Rules.Set.Span, out var set) ? set
             : null;

@@ -42,7 +42,8 @@ internal sealed class ListenerDriver(
         Task<bool> ListenAsync(string name, Func<Socket> listen, int maxOpen, Func<Socket, Task> serve)
         {
             wanted.Add(name);
-            return table.EnsureAsync(name, () => Task.FromResult<Socket[]>([listen()]), (sockets, token) => table.AcceptAsync(sockets[0], maxOpen, serve, token));
+            return table.EnsureAsync(
+                name, () => Task.FromResult<Socket[]>([listen()]), (sockets, token) => table.AcceptAsync(sockets[0], maxOpen, serve, token));
         }
     }
 

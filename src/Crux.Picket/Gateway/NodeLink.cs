@@ -113,7 +113,8 @@ internal sealed class NodeLink(GatewayFolder folder, GatewayFacts first)
 
     private async Task ReadAsync(NetworkStream stream, CancellationToken cancellationToken)
     {
-        while (await Wire.ReadAsync(ToGateway.Parser, stream, GatewayFolder.MaxMessageBytes, cancellationToken) is { Version: GatewayFolder.Version } message)
+        while (await Wire.ReadAsync(ToGateway.Parser, stream, GatewayFolder.MaxMessageBytes, cancellationToken)
+            is { Version: GatewayFolder.Version } message)
         {
             var facts = message.State is null ? null : Facts.After(message.State, Libc.BootMs);
             lock (_gate)

@@ -13,7 +13,8 @@ internal static class Outbound
 
     /// <param name="greet">Does the handshake.</param>
     /// <exception cref="IOException">With an inner <see cref="OperationCanceledException"/> if the machine does not answer.</exception>
-    public static async Task<SocketEnd> ConnectAsync(NetAddress own, NetAddress address, Func<SslStream, Task> greet, CancellationToken cancellationToken)
+    public static async Task<SocketEnd> ConnectAsync(
+        NetAddress own, NetAddress address, Func<SslStream, Task> greet, CancellationToken cancellationToken)
     {
         var end = new SocketEnd(new Socket(address.Family, SocketType.Stream, ProtocolType.Tcp));
         try

@@ -49,7 +49,8 @@ internal sealed class TunnelClient(NodeLink node, TunnelBook book, OpenConnectio
         }
     }
 
-    private async Task<(TunnelBook.Known, SocketEnd, TunnelReply)> RequestAsync(RouteEntry entry, TunnelRequest request, CancellationToken cancellationToken)
+    private async Task<(TunnelBook.Known, SocketEnd, TunnelReply)> RequestAsync(
+        RouteEntry entry, TunnelRequest request, CancellationToken cancellationToken)
     {
         try
         {

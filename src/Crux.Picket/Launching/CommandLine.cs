@@ -18,7 +18,8 @@ internal sealed class CommandLine(StoredSpec stored, InstanceFolder folder, stri
 
     /// <summary>The values of this instance's variables. A port may change between two runs.</summary>
     public Dictionary<string, string> Values =>
-        Variables(_spec, _spec.Image ? ContainerPaths.Work : folder.Work, stored.Start.NodeName, stored.Start.NodeAddress, Ports, _spec.Image ? ContainerPaths.Of : pathOf);
+        Variables(_spec, _spec.Image ? ContainerPaths.Work : folder.Work, stored.Start.NodeName, stored.Start.NodeAddress, Ports,
+            _spec.Image ? ContainerPaths.Of : pathOf);
 
     private IDictionary<string, int> Ports => PortMap.Inside(_spec, stored.Ports);
 

@@ -78,8 +78,8 @@ public static class Launcher
     }
 
     /// <summary>
-    /// Kills the launcher, its gateway and all its instances, and removes their cgroups, links and rules, as a power loss would. Logs and artifacts stay.
-    /// Stop the node first, or it starts them again. It does nothing if the folder does not exist.
+    /// Kills the launcher, its gateway and all its instances, and removes their cgroups, links and rules, as a power loss would.
+    /// Logs and artifacts stay. Stop the node first, or it starts them again. It does nothing if the folder does not exist.
     /// </summary>
     /// <exception cref="IOException">A process did not exit.</exception>
     public static void KillAll(string folder)

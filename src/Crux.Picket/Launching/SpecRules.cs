@@ -40,7 +40,7 @@ internal static class SpecRules
             return $"An instance may have {MaxOfAKind} each of volumes, files and 'uses'.";
         if (spec.ChangeSignal is < 0 or > MaxSignal || (spec.Image && spec.Artifact.Length == 0) || !spec.Listed.Concat(spec.Uses.Select(use => use.Service)).All(name => Selector.TryParse(name, out _, out _)))
             return "The instance's signal, its image or the name of another service is not valid.";
-        if (!spec.Uses.All(use => use.Name.Length == 0 ? IsLoopback(use.Address) : spec.PrivateNetwork && use.Address.Length == 0 && IsHostName(use.Name)))
+        if (!spec.Uses.All(use => use.Name.Length == 0 ? IsLoopback(use.Address) : spec.PrivateNetwork && IsHostName(use)))
             return "'uses' needs an IPv4 loopback address and a port, or in a private network a host name.";
         if (spec.Volumes.Select(volume => VolumeId.Of(spec, volume)).Distinct().Count(id => VolumeId.TryParse(id.ToString(), out var read) && read == id) < spec.Volumes.Count)
             return "Each volume needs a name of its own, of letters, digits, '-' and '_'.";
@@ -75,7 +75,8 @@ internal static class SpecRules
     private static bool IsLoopback(string text) =>
         NetAddress.TryParse(text, out var address) && address is { IsV4: true, IsLoopback: true, Port: > 0 } && address.ToString() == text;
 
-    private static bool IsHostName(string name) => name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_' or '.');
+    private static bool IsHostName(UseSpec use) =>
+        use.Address.Length == 0 && use.Name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_' or '.');
 
     private static bool IsVariableName(string name) =>
         name.Length > 0 && (char.IsAsciiLetter(name[0]) || name[0] == '_') && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or ':' or '-');

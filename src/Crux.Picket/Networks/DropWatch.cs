@@ -29,7 +29,8 @@ internal sealed partial class DropWatch
     /// <param name="table">The listing of Crux's table.</param>
     public void Observe(string table, long nowMs)
     {
-        var counts = Counter.Matches(table).ToDictionary(it => it.Groups[1].Value, it => long.Parse(it.Groups[2].Value, CultureInfo.InvariantCulture));
+        var counts = Counter.Matches(table)
+            .ToDictionary(it => it.Groups[1].Value, it => long.Parse(it.Groups[2].Value, CultureInfo.InvariantCulture));
         foreach (var (name, _) in Directions)
         {
             var (offered, passed) = (Growth($"{name}_offered"), Growth($"{name}_passed"));

@@ -100,7 +100,8 @@ internal sealed partial class Links : IDisposable
 
     private void AddNeighbour(int index, IPAddress address, byte[] mac)
     {
-        var request = new NetlinkMessage(NewNeighbour, NetlinkMessage.Create, [Internet, 0, 0, 0, .. BitConverter.GetBytes(index), Permanent, 0, 0, 0]);
+        var request = new NetlinkMessage(
+            NewNeighbour, NetlinkMessage.Create, [Internet, 0, 0, 0, .. BitConverter.GetBytes(index), Permanent, 0, 0, 0]);
         _kernel.Ask(request.Add(Destination, address.GetAddressBytes()).Add(NeighbourMac, mac), $"add the neighbour {address}");
     }
 }

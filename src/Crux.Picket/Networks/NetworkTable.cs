@@ -55,7 +55,8 @@ internal sealed class NetworkTable
         var id = stored.Start.Spec.Id;
         if (Find(id) is { } known)
             return known;
-        var problem = InstanceRange.TryParse(stored.Start.NetworkRange, out var range) ?? range.FindConflict(File.ReadLines("/proc/net/route").Skip(1));
+        var problem = InstanceRange.TryParse(stored.Start.NetworkRange, out var range)
+            ?? range.FindConflict(File.ReadLines("/proc/net/route").Skip(1));
         if (problem is not null)
             throw new InstanceRefusedException(problem);
         Interlocked.Increment(ref _creating);
@@ -233,7 +234,8 @@ internal sealed class NetworkTable
         try
         {
             if (network.HoldPorts() is { } taken)
-                throw new InstanceRefusedException($"Port {taken.Outside}/{taken.Protocol} is in use on this node. Stop what uses it, or publish another.");
+                throw new InstanceRefusedException(
+                    $"Port {taken.Outside}/{taken.Protocol} is in use on this node. Stop what uses it, or publish another.");
             network.Connect(stored, links);
             _networks[stored.Start.Spec.Id] = network;
             ApplyRules();

@@ -71,7 +71,8 @@ internal sealed class GatewayDriver
     private bool IsWanted => Libc.BootMs < Volatile.Read(ref _wantedUntilMs) || Instances.Any(
         it => it.Spec.PrivateNetwork || it.Spec.Uses.Count > 0 || (it.Spec.Ports.Count > 0 && (_picket.Last.HasGateway || _starter.IsInside)));
 
-    public Task RunAsync(CancellationToken stopping) => UntilFirstEndsAsync([token => SignalAsync(_picket.Board.WatchAsync(token)), KeepAsync], stopping);
+    public Task RunAsync(CancellationToken stopping) =>
+        UntilFirstEndsAsync([token => SignalAsync(_picket.Board.WatchAsync(token)), KeepAsync], stopping);
 
     /// <summary>Has the ports of an instance opened before it starts. They stay open at least until the result is disposed.</summary>
     /// <exception cref="InstanceRefusedException">A port is in use, or the gateway does not start.</exception>

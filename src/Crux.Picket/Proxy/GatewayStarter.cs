@@ -12,7 +12,7 @@ internal sealed class GatewayStarter(PicketSystem picket, GatewayFolder folder)
     private readonly GatewayCall _call = new()
     {
         Program = Path.Combine(AppContext.BaseDirectory, "fulcrum"),
-        // A single-file build has no other files, and an upgrade of the package keeps the path.
+        // An upgrade of the package keeps the path.
         Build = $"{Node.RunningBuild.Version} {typeof(GatewayStarter).Module.ModuleVersionId}",
         Folder = folder.Root,
     };
@@ -46,8 +46,10 @@ internal sealed class GatewayStarter(PicketSystem picket, GatewayFolder folder)
     {
         try
         {
-            if (picket.Last.HasGateway)
-                await picket.Link.WhenAsync((await picket.Link.AskAsync(new Request { Gateway = new() }, cancellationToken)).Revision, cancellationToken);
+            if (!picket.Last.HasGateway)
+                return;
+            var reply = await picket.Link.AskAsync(new Request { Gateway = new() }, cancellationToken);
+            await picket.Link.WhenAsync(reply.Revision, cancellationToken);
         }
         catch (InstanceRefusedException)
         {

@@ -39,6 +39,8 @@ internal sealed class OpenPortsDriver(NodeContext node, PicketSystem picket)
         if (entry.KeyHash.IsNone || Listener.At(entry.Address.ToIPAddress(), entry.Address.Port) is not { } listener)
             return false;
         var named = picket.Board.Current.Where(it => InstanceName.Parse(it.View.Spec.Instance) == entry.Instance).ToList();
-        return named.Count == 0 ? !InstanceUsers.IsInstance(listener.User) : named.Exists(it => it.View.State.User == InstanceUsers.OwnerOf(listener.User));
+        return named.Count == 0
+            ? !InstanceUsers.IsInstance(listener.User)
+            : named.Exists(it => it.View.State.User == InstanceUsers.OwnerOf(listener.User));
     }
 }
