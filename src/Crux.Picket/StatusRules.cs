@@ -36,6 +36,7 @@ internal static class StatusRules
             Ports = { state.Ports },
             Restarts = state.Restarts,
             Reason = reason,
+            Suspect = phase == InstancePhase.Serving && check.IsSuspect,
             LastExit = state.LastExit,
             LastOutput = state.LastOutput,
             StartedUnixMs = state.StartedUnixMs,

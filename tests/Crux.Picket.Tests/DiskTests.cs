@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Crux.Picket.Disks;
 using Crux.Picket.Linux;
 using Crux.Picket.Tests.Lab;
@@ -10,6 +11,26 @@ namespace Crux.Picket.Tests;
 public sealed class DiskTests
 {
     private const long GiB = 1L << 30;
+
+    [Theory]
+    [InlineData(0, 0, 600, 0)]
+    [InlineData(100, 30, 600, 0)]
+    [InlineData(128, 8, 64, 94)]
+    [InlineData(100, 0, 0, 100)]
+    public void Inodes_that_are_short_count_as_their_share_of_the_disk(int total, int free, long freeBytes, int percent)
+    {
+        var room = new DiskRoom(TotalBytes: 1_024, FreeBytes: 600, UsedBytes: 424).WithInodes((ulong)total, (ulong)free);
+        Assert.Equal((freeBytes, percent), (room.FreeBytes, room.InodePercent));
+    }
+
+    [Fact]
+    public void The_inodes_of_a_file_system_are_those_that_stat_shows()
+    {
+        using var stat = Process.Start(new ProcessStartInfo("stat", "-f -c %c /dev") { RedirectStandardOutput = true })!;
+        var (total, free) = Libc.InodesOf("/dev");
+        Assert.Equal(stat.StandardOutput.ReadToEnd().Trim(), $"{total}");
+        Assert.InRange(free, total / 2, total);
+    }
 
     [Theory]
     [InlineData(100, 50, "")]

@@ -66,6 +66,21 @@ public sealed class SurvivalTests
     }
 
     [Fact]
+    public async Task A_process_that_hangs_is_suspect_before_its_check_fails_and_unhealthy_for_the_next_daemon()
+    {
+        await using var lab = await StartAsync();
+        var command = new[] { "/bin/sh", "-c", "[ ! -e hung ] || exec sleep 600" }.Select(Text);
+        await lab.RunAsync(Sleeper("a").With(it => it.Check = new() { Kind = CheckKind.Exec, Command = { command }, PeriodMs = 200 }));
+        await UntilAsync(() => new InstanceFolder(lab.FolderOf("a")).ReadState().PassedRun > 0, "the launcher to record the check");
+        await File.WriteAllTextAsync(Path.Combine(lab.FolderOf("a"), "work", "hung"), "", Cancel);
+        await lab.WhenAsync("a", status => status is { Phase: InstancePhase.Serving, Suspect: true });
+
+        await lab.Flock.CrashAsync(1);
+        await lab.Flock.StartNodeAsync(1);
+        await lab.WhenAsync("a", InstancePhase.Unhealthy);
+    }
+
+    [Fact]
     public async Task A_spec_with_fields_of_a_newer_version_changes_no_pid()
     {
         await using var lab = await StartAsync();

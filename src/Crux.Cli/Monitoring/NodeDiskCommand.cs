@@ -49,6 +49,8 @@ internal static class NodeDiskCommand
             () => new NodeDiskJson(
                 reply.Node, use.Folder, use.TotalBytes, use.FreeBytes, prune ? use.FreedBytes : null, [.. use.Users.Select(ToJson)]),
             terminal => Write(terminal, reply, prune));
+        if (use.InodePercent > 0)
+            run.Warn($"{use.InodePercent}% of the inodes are used, so the disk counts as that full. See 'df -i' on {reply.Node}.");
         if (use.Problem.Length == 0)
             return ExitCode.Ok;
         run.Warn($"Not all of the disk was measured. {use.Problem}");

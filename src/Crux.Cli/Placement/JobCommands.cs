@@ -75,18 +75,21 @@ internal static class JobCommands
         }
         var table = new TextTable("NAME", "SCHEDULE", "LAST RUN", "STATE", "NEXT RUN");
         foreach (var (job, last) in jobs.Select(job => (job, job.Runs.Count > 0 ? job.Runs[0] : null)))
-            table.Add(new Cell(job.Name, Tone.Strong), job.Schedule.Length > 0 ? job.Schedule : "once", Brief(last?.StartedAt), StateOf(last), Brief(job.NextAt));
+            table.Add(new Cell(job.Name, Tone.Strong), job.Schedule.Length > 0 ? job.Schedule : "once", Brief(last?.StartedAt), StateOf(job, last), Brief(job.NextAt));
         table.Write(terminal);
         if (!withRuns || jobs[0].Runs.Count == 0)
             return;
         var runs = new TextTable("RUN", "CAUSE", "STARTED", "ENDED", "STATE", "");
         foreach (var run in jobs[0].Runs)
-            runs.Add($"{run.Number}", run.Cause, Brief(run.StartedAt), Brief(run.EndedAt), StateOf(run), run.Reason);
+            runs.Add($"{run.Number}", run.Cause, Brief(run.StartedAt), Brief(run.EndedAt), StateOf(jobs[0], run), run.Reason);
         terminal.Out.WriteLine();
         runs.Write(terminal);
 
         static string Brief(string? time) => time is null ? "-" : time[..time.IndexOf('.', StringComparison.Ordinal)] + "Z";
 
-        static Cell StateOf(JobsJson.Run? run) => new(run?.State ?? "-", run?.EndedAt is null ? Tone.Faint : run.Reason.Length > 0 ? Tone.Bad : Tone.Good);
+        // The released JSON calls every open run "running".
+        static Cell StateOf(JobsJson.Job job, JobsJson.Run? run) => run is { EndedAt: null } && job.WaitsFor.Length > 0
+            ? new("waiting", Tone.Bad)
+            : new(run?.State ?? "-", run?.EndedAt is null ? Tone.Faint : run.Reason.Length > 0 ? Tone.Bad : Tone.Good);
     }
 }

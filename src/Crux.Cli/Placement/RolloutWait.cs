@@ -19,7 +19,7 @@ internal sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
             return new WaitVerdict(false, "") { Problem = "No list runs the service any more. See 'crux lists'." };
         _numbers.TryAdd(service.Name, rollout.Summary.Number);
         // A first start or a revert has no way back, so its instances are judged here.
-        var verdict = Judge(state) ?? (IsUnderWay(service) || service.Ready < service.Wanted
+        var verdict = Judge(state) ?? (IsUnderWay(service) || service.Ready < service.Wanted || WaitVerdict.FindEndedServer(state) is not null
             ? WaitVerdict.OfServices(state, 1) with { IsDone = false }
             : new WaitVerdict(true, $"{service.Ready} of {service.Wanted} serve {service.Instance}"));
         return verdict with { Rollouts = [service], ShowsInstances = false };

@@ -44,6 +44,14 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
         var verdict = new WaitVerdict(ready == wanted && old + open.Count == 0, progress) { HasOwnDeadline = open.Exists(job => instances.Exists(it => it.Name == job.Name)) };
         if (open.Find(job => job.Job.Record.Runs is [{ Failure.Length: > 0 }, ..]) is { } failed)
             return verdict with { Problem = JobCommands.FailureOf(failed.Name, failed.Job.Record.Runs[0]) };
+        if (FindEndedServer(state) is { } gone)
+            return verdict with
+            {
+                IsDone = false,
+                Crashed = gone,
+                Problem = $"{PlacementText.Label(gone)} on {gone.Node} has exited with 0, and its 'restart' setting leaves it at that. "
+                    + $"See 'crux logs {gone.Name}'; 'crux restart {gone.Name}' starts it again.",
+            };
         // One crash is forgiven, since the restart may cure it. So are more, while another node may.
         if (instances.Find(it => !it.Outdated && !it.Movable && names.Contains(it.Name)
             && it is { State: InstanceStates.Failed } or { State: InstanceStates.Backoff, Status.Restarts: > 0 }) is { } crashed)
@@ -57,6 +65,14 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
         return state.Services.FirstOrDefault(service => service is { Refusal.Length: > 0, WaitsFor.Length: > 0 }) is { } refused
             ? verdict with { MayPass = true, Problem = $"A node refuses {refused.Name}: {refused.Refusal} See 'crux why {refused.Name}'." }
             : verdict;
+    }
+
+    /// <summary>An instance with a port or a check that has exited with 0 for good; null if there is none.</summary>
+    public static InstanceState? FindEndedServer(PlacementState state)
+    {
+        var servers = state.Services.Where(service => service.Server).Select(service => service.Name).ToHashSet();
+        return state.Instances.FirstOrDefault(it =>
+            it is { State: InstanceStates.Exited, Outdated: false, List: not InstanceStates.LocalList } && servers.Contains(it.Name));
     }
 
     /// <summary>Why an instance that should be replaced never will be; null if there is no such instance, or it may yet be.</summary>
@@ -97,6 +113,8 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
         var verdict = new WaitVerdict(left.Count == 0, $"{PlacementText.Count(left.Count, "instance")} left on the node");
         if (state.Services.FirstOrDefault(service => service.NeedsSignature && left.Exists(it => it.Name == service.Name)) is { } blocked)
             return verdict with { MayPass = true, Problem = Blocked(blocked) };
+        if (state.Services.FirstOrDefault(service => service.ReplacementStuck && left.Exists(it => it.Name == service.Name)) is { } kept)
+            return verdict with { MayPass = true, Problem = $"{kept.Name} keeps running on the node. {Unreplaced(kept)}" };
         return state.Services.FirstOrDefault(service => service.Unplaced > 0 && left.Exists(it => it.Name == service.Name && it.State == InstanceStates.Serving)) is { } stuck
             ? verdict with { MayPass = true, Problem = $"{stuck.Name} keeps running on the node. {PlacementText.Shortfall(stuck.Name, stuck.Wanted, stuck.Unplaced, stuck.Rules)}" }
             : verdict;
@@ -106,11 +124,14 @@ internal sealed record WaitVerdict(bool IsDone, string Progress)
     public static string Stall(PlacementState state) =>
         state.Instances.FirstOrDefault(instance => instance.State is not (InstanceStates.Serving or InstanceStates.Exited)) is { } slow
             ? $"{PlacementText.Label(slow)} on {slow.Node} is {slow.State}{(slow.Status.Reason.Length > 0 ? $": {slow.Status.Reason}" : "")}. See 'crux why {slow.Name}'."
+            : state.Services.FirstOrDefault(service => service.Replacement.Length > 0) is { } replaced ? Unreplaced(replaced)
             : state.Services.FirstOrDefault(service => service.WaitsFor.Length > 0) is { } waiting ? $"{waiting.Name} waits for {waiting.WaitsFor}." : "See 'crux ps'.";
 
     /// <summary>Whether something is left that a hold keeps from starting or stopping.</summary>
     public static bool IsHeld(PlacementState state) =>
         state.Services.Count == 0 || state.Services.Any(service => service.WaitsFor.Length > 0) || state.Instances.Any(it => it.Outdated);
+
+    private static string Unreplaced(ServiceState service) => $"The replacement {service.Replacement}. See 'crux why {service.Name}'.";
 
     private static string Blocked(ServiceState service) =>
         $"{service.Name} keeps its instances, and waits for {service.WaitsFor.TrimEnd('.')}.";

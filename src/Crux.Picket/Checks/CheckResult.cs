@@ -12,7 +12,13 @@ internal sealed record CheckResult(bool HasPassed = false, int Failures = 0, str
     /// <summary>An image's check may name another number than <see cref="FailuresToUnhealthy"/>.</summary>
     public int MaxFailures { get; init; } = FailuresToUnhealthy;
 
+    /// <summary>Whether the present check takes unusually long.</summary>
+    public bool IsLate { get; init; }
+
     public bool IsHealthy => HasPassed && Failures < MaxFailures;
+
+    /// <summary>Whether it may be about to turn unhealthy.</summary>
+    public bool IsSuspect => IsLate || Failures > 0;
 
     /// <param name="problem">Null if the check passed.</param>
     public CheckResult After(string? problem) => problem is null

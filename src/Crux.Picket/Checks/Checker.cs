@@ -13,6 +13,9 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
 
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(50), LongestRetry = TimeSpan.FromSeconds(1);
 
+    /// <summary>A check is late after this time, and after twice the time of the one before. So a slow check does not change every report.</summary>
+    private static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(1);
+
     private readonly OwnPorts _ports = new(node);
 
     /// <summary>Checks one process until it is cancelled, and reports each change.</summary>
@@ -33,15 +36,41 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
         var (result, retry, period) = (new CheckResult(), FirstRetry, CheckTimes.Period(check));
         if (check.MaxFailures > 0)
             result = result with { MaxFailures = check.MaxFailures };
+        var hasPassedEarlier = instance.State.PassedRun > 0 && instance.State.PassedRun == instance.State.Runs;
+        var lastTook = TimeSpan.Zero;
         while (true)
         {
-            var next = await CheckAsync(instance, result, cancellationToken);
+            var began = time.GetTimestamp();
+            var checking = CheckAsync(instance, result, cancellationToken);
+            if (result.IsHealthy && !await EndsInTimeAsync(checking, lastTook, cancellationToken))
+                report(result = result with { IsLate = true });
+            var next = await checking;
+            lastTook = time.GetElapsedTime(began);
+            if (next.HasPassed && !result.HasPassed && !hasPassedEarlier && check.Kind != CheckKind.None)
+                _ = RecordPassAsync(instance, cancellationToken);
+            // It has served before this daemon started, so it is unhealthy and not slow to start.
+            if (hasPassedEarlier && next.Failures >= next.MaxFailures)
+                next = next with { HasPassed = true };
             if (next != result)
                 report(result = next);
             // Look again soon while the process starts, and after a first failure, unless the image says how long it may fail.
             await Task.Delay((result.HasPassed && (result.Failures != 1 || check.FromImage)) || retry > period ? period : retry, time, cancellationToken);
             retry = result.HasPassed || retry * 1.3 > LongestRetry ? LongestRetry : retry * 1.3;
         }
+    }
+
+    private async Task<bool> EndsInTimeAsync(Task checking, TimeSpan lastTook, CancellationToken cancellationToken)
+    {
+        var limit = 2 * lastTook > LateAfter ? 2 * lastTook : LateAfter;
+        await checking.WaitAsync(limit, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return checking.IsCompleted || cancellationToken.IsCancellationRequested;
+    }
+
+    // The checks don't wait for it. If it fails, as with a launcher of release 0.2.0, the next daemon takes the process for a new one.
+    private async Task RecordPassAsync(InstanceView instance, CancellationToken cancellationToken)
+    {
+        Task asking = launcher.AskAsync(new Request { Passed = new() { Id = instance.Spec.Id, Run = instance.State.Runs } }, cancellationToken);
+        await asking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task<CheckResult> CheckAsync(InstanceView instance, CheckResult before, CancellationToken cancellationToken)

@@ -26,6 +26,7 @@ internal sealed class DiskMeter(LauncherLink launcher, string flockDirectory)
         }
         var room = DiskRoom.Of(launcher.Folder);
         (use.Folder, use.TotalBytes, use.FreeBytes) = (launcher.Folder, room.TotalBytes, room.FreeBytes);
+        use.InodePercent = room.InodePercent;
         if (use.Problem.Length == 0)
             use.Users.Add(new DiskUser { Name = "other programs", Bytes = room.UsedBytes - use.Users.Sum(user => user.Bytes) });
         var users = use.Users.Where(user => user.Bytes > 0).OrderByDescending(user => user.Bytes).ToList();

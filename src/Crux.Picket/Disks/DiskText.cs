@@ -18,6 +18,8 @@ public static class DiskText
     /// <summary>The largest users, such as "web1.0 (4.1 GiB), other programs (2.0 GiB)". Those under 1% of the disk are left out.</summary>
     public static string Largest(DiskUse use)
     {
+        if (use.InodePercent > 0)
+            return $"too many files, which take {use.InodePercent}% of its inodes";
         var largest = use.Users.Where((user, place) => place == 0 || user.Bytes >= use.TotalBytes / 100).Take(MaxNamed);
         return string.Join(", ", largest.Select(user => $"{user.Name} ({Size(user.Bytes)})"));
     }

@@ -125,6 +125,17 @@ internal sealed class Instance
         }
     }
 
+    public void NotePassed(int run)
+    {
+        lock (_gate)
+        {
+            if (_state.Phase != InstancePhase.Starting || _state.Runs != run)
+                return;
+            _state.PassedRun = run;
+            Save();
+        }
+    }
+
     public void ExtendLease(long untilMs)
     {
         // Before the lock, which a slow disk may hold.

@@ -172,6 +172,9 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
                 return new() { Log = supervisor.Table.Find(request.Log.Id)?.ReadLog(request.Log) ?? new() { Closed = true } };
             case Request.CallOneofCase.Check:
                 return new() { Problem = supervisor.Table.Find(request.Check) is { } instance ? instance.Check() ?? "" : "the instance is not running" };
+            case Request.CallOneofCase.Passed:
+                supervisor.Table.Find(request.Passed.Id)?.NotePassed(request.Passed.Run);
+                break;
             case Request.CallOneofCase.Render:
                 supervisor.Table.Find(request.Render.Id)?.Render(request.Render);
                 break;

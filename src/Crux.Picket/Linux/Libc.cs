@@ -59,6 +59,14 @@ internal static unsafe partial class Libc
         return Statx(CurrentDirectory, path, 0, 0, status) == 0 ? (status[DeviceField], status[DeviceField + 1]) : null;
     }
 
+    /// <summary>The inodes of the file system that holds <paramref name="path"/>. Both are 0 if it has no limit, or can't be inspected.</summary>
+    public static (ulong Total, ulong Free) InodesOf(string path)
+    {
+        const int TotalField = 5, FreeField = 7;
+        var status = stackalloc ulong[32];
+        return StatFileSystem(path, status) == 0 ? (status[TotalField], status[FreeField]) : default;
+    }
+
     public static ulong InodeOf(string path)
     {
         const int WantInode = 0x100, InodeField = 4;
@@ -178,6 +186,9 @@ internal static unsafe partial class Libc
 
     [LibraryImport(Library, EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Statx(int directory, string path, int flags, uint mask, uint* status);
+
+    [LibraryImport(Library, EntryPoint = "statvfs", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int StatFileSystem(string path, ulong* status);
 
     [LibraryImport(Library, EntryPoint = "fsync", SetLastError = true)]
     private static partial int SyncFile(SafeFileHandle file);

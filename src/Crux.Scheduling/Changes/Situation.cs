@@ -74,13 +74,14 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
     /// <param name="instances">The newest first.</param>
     public ServiceInput InputFor(ListedService service, IReadOnlyList<PlacedInstance> instances, VolumeBook volumes)
     {
-        var preferred = instances.OrderBy(instance => (instance.Assignment.Digest != service.Digest, GivesWay(instance))).ToList();
+        var health = Health[service.Name];
+        var failed = ListFailedReplacements(service, instances, health);
+        var preferred = instances.OrderBy(it => (it.Assignment.Digest != service.Digest, failed.Contains(it.Assignment.Id), GivesWay(it))).ToList();
         var outdated = preferred.Count == 0 || preferred[^1].Assignment.Digest == service.Digest
             ? []
             : preferred.DistinctBy(instance => instance.Slot).Where(instance => instance.Assignment.Digest != service.Digest);
         var orders = Intent.StopOrders.Values.Where(order => order.Covers(service)).ToList();
         var ordered = orders.Count == 0 ? [] : instances.Where(instance => orders.Exists(order => order.Covers(instance.Node))).ToList();
-        var health = Health[service.Name];
         var pinned = preferred.Take(1).Except(ordered).Where(it => IsPinned(it, service) && !health.Moving.Contains(it.Slot)).ToList();
         var candidates = pinned.Count > 0 ? pinned : preferred;
         return new ServiceInput(Confine(StatementOf(service)), [.. candidates.Select(instance => instance.Slot)])
@@ -123,7 +124,22 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
             || (!instance.IsReady && (InstanceStates.IsTroubled(instance.State) || instance.Report?.Status.Restarts > 0));
     }
 
-    // Of two instances of one index the newer stays, with two exceptions.
+    // A replacement that does not stay up gives way to the instance that still serves, if that may stay, as after a drain has been ended.
+    // One that a restart has asked to replace does not count: its node would get a new instance at each crash elsewhere.
+    private HashSet<string> ListFailedReplacements(ListedService service, IReadOnlyList<PlacedInstance> instances, ServiceHealth health)
+    {
+        var failed = instances.Where(it => it.State == InstanceStates.Failed || (!it.IsServing && IsCrashing(it))).ToList();
+        if (failed.Count == 0)
+            return [];
+        var well = instances.Where(it => it is { IsServing: true, Report.Status.Stale: false } && !IsCrashing(it))
+            .Where(it => it.Assignment.Digest == service.Digest && !Intent.HasRestarted(service.Name, it.Assignment.Restart))
+            .Select(it => it.Assignment.Index).ToHashSet();
+        return [.. failed.Where(it => well.Contains(it.Assignment.Index)).Select(it => it.Assignment.Id)];
+
+        bool IsCrashing(PlacedInstance instance) => health.Crashing.Contains(instance.Assignment.Id);
+    }
+
+    // Of two instances of one index the newer stays, with two more exceptions.
     // To replace an exclusive instance interrupts its service, so the one that has the lease stays. And a stand-in makes room again.
     private static bool GivesWay(PlacedInstance instance) =>
         instance.Assignment.Exclusive ? instance.Report is not { Status.Pid: not 0 } : instance.Assignment.StandIn;

@@ -9,6 +9,9 @@ namespace Crux.Scheduling.Jobs;
 /// <summary>Starts the instances of a job's stored run, and records how they end. An instance stays assigned until its result is stored, so a new proctor can't lose it.</summary>
 internal sealed class JobStep : ServiceStep
 {
+    /// <summary>What an index waits for between two runs.</summary>
+    public const string EarlierInstance = "its earlier instance to stop";
+
     private const int MaxFailureLength = 300;
 
     /// <summary>How often the wall clock is read again, since it may be set.</summary>
@@ -89,7 +92,7 @@ internal sealed class JobStep : ServiceStep
         }
         foreach (var slot in failed is null ? missing : [])
         {
-            if ((Facts.At(slot.Index).Any() || Facts.Leaving.Contains(slot.Index) ? "its earlier instance to stop" : Facts.FindObstacle(slot)) is { } obstacle)
+            if ((Facts.At(slot.Index).Any() || Facts.Leaving.Contains(slot.Index) ? EarlierInstance : Facts.FindObstacle(slot)) is { } obstacle)
                 WaitsFor = obstacle;
             else
                 Starts.Add((slot, Service, TrafficStage.Active));

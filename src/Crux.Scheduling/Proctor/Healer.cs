@@ -10,7 +10,7 @@ namespace Crux.Scheduling.Proctor;
 /// <summary>Watches the health of all services. It keeps nothing for one that has no trouble, and a new proctor starts anew.</summary>
 internal sealed class Healer
 {
-    private readonly Dictionary<string, (string Digest, long Restart, CrashWatch Crashes, UnhealthyWatch Unhealthy)> _watches = [];
+    private readonly Dictionary<string, Watches> _watches = [];
     private readonly RestartLimit _restarts = new();
 
     /// <summary>Why the instances of a service never move to get away from a crash, as a clause; null if they may.</summary>
@@ -34,7 +34,7 @@ internal sealed class Healer
         {
             if (!instances.Any(it => CrashCount.Of(it) > 0 || (restartsUnhealthy && UnhealthyWatch.IsSick(it))))
                 return ServiceHealth.Untroubled;
-            watch = (service.Digest, restart, new CrashWatch(), new UnhealthyWatch(_restarts));
+            watch = new Watches(service.Digest, restart, new CrashWatch(), new UnhealthyWatch(_restarts), new HangWatch());
         }
 
         var current = instances.Where(instance => instance.Assignment.Digest == service.Digest).ToList();
@@ -43,9 +43,14 @@ internal sealed class Healer
             : null;
         var health = watch.Crashes.Look(name, current, FindTie(service) ?? delay, situation.Book, situation.Now);
         if (restartsUnhealthy)
-            health = watch.Unhealthy.Look(service.Statement, current, delay is null, situation.Book.Nodes.Count, health, situation.Now);
-        if (!watch.Crashes.IsEmpty || (restartsUnhealthy && !watch.Unhealthy.IsEmpty))
+        {
+            health = watch.Unhealthy.Look(service.Statement, current, delay is null, situation.Book, situation.Refusals, health, situation.Now);
+            health = watch.Hangs.Look(name, current, FindTie(service) is null, situation.Book, health, situation.Now);
+        }
+        if (!watch.Crashes.IsEmpty || (restartsUnhealthy && !(watch.Unhealthy.IsEmpty && watch.Hangs.IsEmpty)))
             _watches[name] = watch;
         return health;
     }
+
+    private sealed record Watches(string Digest, long Restart, CrashWatch Crashes, UnhealthyWatch Unhealthy, HangWatch Hangs);
 }

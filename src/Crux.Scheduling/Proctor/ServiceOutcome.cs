@@ -19,6 +19,12 @@ internal sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
     /// <summary>Indexes that have a ready instance of any version, which is what <c>after</c> counts.</summary>
     public int ReadyIndexes { get; init; }
 
+    /// <summary>The same without the indexes of a server that have exited.</summary>
+    public int ServingIndexes { get; init; }
+
+    /// <summary>Whether it has a port or a check, so that an exit with 0 is no success.</summary>
+    public bool IsServer => Plan?.Service.Program is { IsJob: false } and ({ Ports.Count: > 0 } or { Check: not null });
+
     /// <summary>Instances beyond one for each index.</summary>
     public int Replacing { get; init; }
 

@@ -45,6 +45,7 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
         return outcome with
         {
             ReadyIndexes = assigned.Where(instance => instance.IsReady).DistinctBy(instance => instance.Assignment.Index).Count(),
+            ServingIndexes = assigned.Where(it => outcome.IsServer ? it.IsServing : it.IsReady).DistinctBy(it => it.Assignment.Index).Count(),
             Replacing = assigned.Count - assigned.DistinctBy(instance => instance.Assignment.Index).Count(),
             Limited = assigned.FirstOrDefault(instance => instance.KernelHarm is not null),
             IsStopping = isStopping || outcome.IsStopping,

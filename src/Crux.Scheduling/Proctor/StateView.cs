@@ -87,6 +87,7 @@ internal static class StateView
         var service = outcome.Versions!.Effective!;
         var plan = outcome.Plan!;
         var record = outcome.Versions.Record;
+        var replacement = Troubles.FindReplacement(outcome, situation);
         return new()
         {
             Name = service.Name,
@@ -104,6 +105,9 @@ internal static class StateView
             RequestHash = outcome.Versions.Requested.RequestHash,
             EnvoyValues = { situation.Intent.Envoys.GetValueOrDefault(service.Name)?.Values ?? [] },
             Job = outcome.Job,
+            Server = outcome.IsServer,
+            Replacement = replacement?.Text ?? "",
+            ReplacementStuck = replacement?.IsStuck == true,
             Healing = { withHistory ? situation.Health[service.Name].Notes : [] },
             RefusedChange = record?.Refusal ?? "",
             Rollout = outcome.Rollout is { } rollout ? new RolloutState(rollout) { History = { withHistory ? record!.History : [] } } : null,

@@ -1,8 +1,11 @@
 using Crux.Intent;
+using Crux.Intent.Snapshots;
 using Crux.Picket.Kernel;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
+using Crux.Scheduling.Jobs;
 using Crux.Scheduling.Nodes;
+using Crux.Scheduling.Services;
 
 namespace Crux.Scheduling.Proctor;
 
@@ -19,10 +22,12 @@ internal static class Troubles
             return;
         var nodes = horde.Length > 0 ? [] : situation.Book.Nodes.Values.Where(node => node.Disk.IsLow).ToList();
         var services = snapshot.Outcomes.Values.Where(it => IsTroubled(it, situation) && ServiceNames.IsIn(horde, it.Name)).ToList();
+        var stale = snapshot.Outcomes.Values.Where(it => HasOldManifest(it) && ServiceNames.IsIn(horde, it.Name)).Select(OfManifest);
+        List<Trouble> others = [.. stale, .. horde.Length > 0 ? [] : RefusingNodes.Find(snapshot)];
         // Those of which nothing serves first.
-        var troubles = nodes.Select(OfDisk).Concat(services.OrderBy(it => it.ReadyIndexes > 0).Select(it => OfService(it, situation)));
-        state.Troubles.AddRange(troubles.Take(MaxListed));
-        state.FurtherTroubles = nodes.Count + services.Count - state.Troubles.Count;
+        var troubles = nodes.Select(OfDisk).Concat(services.OrderBy(it => it.ServingIndexes > 0).Select(it => OfService(it, situation)));
+        state.Troubles.AddRange(troubles.Concat(others).Take(MaxListed));
+        state.FurtherTroubles = nodes.Count + services.Count + others.Count - state.Troubles.Count;
         if (horde.Length == 0 && LostNodeText.Of(situation, list: "") is { Length: > 0 } lost)
             state.Troubles.Insert(0, new() { Kind = "node-lost", Text = lost, Advice = "See 'crux hold' for the absent nodes." });
         state.Troubles.AddRange(StrandedVolumes.Find(situation, horde));
@@ -30,12 +35,49 @@ internal static class Troubles
 
     private static bool IsTroubled(ServiceOutcome outcome, Situation situation) => outcome.Job is null
         ? IsShort(outcome, situation) || outcome.Limited is not null
-        : FailureOf(outcome.Job).Length > 0 || outcome.Plan!.Unplaced > 0;
+        : FailureOf(outcome.Job).Length > 0 || outcome.Plan!.Unplaced > 0 || IsBlocked(outcome);
 
     private static bool IsShort(ServiceOutcome outcome, Situation situation) =>
-        outcome.ReadyIndexes < outcome.Plan?.Wanted || situation.Health[outcome.Name].Crashing.Count > 0;
+        outcome.ServingIndexes < outcome.Plan?.Wanted || situation.Health[outcome.Name].Crashing.Count > 0;
+
+    // A hold has a warning of its own, and a stop soon ends.
+    private static bool IsBlocked(ServiceOutcome job) => job.WaitsFor is not ("" or ServiceFacts.Held or JobStep.EarlierInstance);
+
+    private static bool HasOldManifest(ServiceOutcome outcome) =>
+        outcome.Versions?.Record is { Requested: { } newest } record && record.Effective is { } running
+        && ((running.Manifest != newest.Manifest && running.Manifest.Length > 0 && newest.Manifest.Length > 0)
+            || (running.Shared.Count > 0 && running.Shared.Except(newest.Shared).Any() && newest.Shared.Except(running.Shared).Any()));
+
+    private static Trouble OfManifest(ServiceOutcome outcome) => new()
+    {
+        Kind = "manifest-stale",
+        Subject = outcome.Name,
+        Text = $"{outcome.Name} still runs with its earlier manifest and secrets, because the change was "
+            + (outcome.Versions!.Record!.Refusal.Length > 0 ? "refused." : "reverted."),
+        Advice = $"Keep the earlier secrets valid, and see 'crux update status {outcome.Name}'.",
+    };
 
     private static string FailureOf(JobState job) => job.Record?.Runs.FirstOrDefault(run => run.EndedUnixMs > 0)?.Failure ?? "";
+
+    /// <summary>Says what an instance does that should take over from another and does not serve; null if there is none.</summary>
+    /// <returns>Also whether it will not serve without an operator.</returns>
+    public static (string Text, bool IsStuck)? FindReplacement(ServiceOutcome outcome, Situation situation)
+    {
+        if (outcome.Replacing == 0)
+            return null;
+        var crashing = situation.Health[outcome.Name].Crashing;
+        var instances = situation.Book.InstancesOf(outcome.Name);
+        var replaced = instances.Where(it => outcome.Outdated.Contains(it.Assignment.Id)).Select(it => it.Assignment.Index).ToHashSet();
+        var late = instances.Where(it => !it.IsReady && replaced.Contains(it.Assignment.Index) && !outcome.Outdated.Contains(it.Assignment.Id))
+            .MaxBy(IsStuck);
+        if (late is null)
+            return null;
+        var text = crashing.Contains(late.Assignment.Id) ? DescribeCrashing(late, situation) : Describe(late, situation);
+        return (text.TrimEnd('.'), IsStuck(late));
+
+        // One that proctor can move is replaced in the same step.
+        bool IsStuck(PlacedInstance instance) => instance.State == InstanceStates.Failed || crashing.Contains(instance.Assignment.Id);
+    }
 
     private static Trouble OfDisk(NodeRecord node)
     {
@@ -57,7 +99,9 @@ internal static class Troubles
         var name = outcome.Name;
         if (outcome.Job is { } job)
         {
-            var problem = outcome.Plan!.Unplaced > 0 ? $"can't run: {ShortfallOf(outcome)}" : $"failed in its last run: {FailureOf(job)}";
+            var problem = outcome.Plan!.Unplaced > 0 ? $"can't run: {ShortfallOf(outcome)}"
+                : IsBlocked(outcome) ? $"can't start: it waits for {outcome.WaitsFor}"
+                : $"failed in its last run: {FailureOf(job)}";
             var text = $"The job {name} {problem.TrimEnd('.')}.";
             return new() { Kind = "job-failed", Subject = name, Text = text, Advice = $"See 'crux jobs {name}'." };
         }
@@ -68,7 +112,7 @@ internal static class Troubles
         {
             Kind = "service-short",
             Subject = name,
-            Text = $"{name} has {Math.Min(outcome.ReadyIndexes, wanted)} of {wanted} serving: {ReasonOf(outcome, situation).TrimEnd('.')}.",
+            Text = $"{name} has {Math.Min(outcome.ServingIndexes, wanted)} of {wanted} serving: {ReasonOf(outcome, situation).TrimEnd('.')}.",
             Advice = $"See 'crux why {name}'.",
         };
     }
@@ -86,9 +130,11 @@ internal static class Troubles
         var instances = situation.Book.InstancesOf(outcome.Name);
         var crashing = situation.Health[outcome.Name].Crashing;
         if (instances.FirstOrDefault(instance => crashing.Contains(instance.Assignment.Id)) is { } worst)
-            return $"{LabelOf(worst, situation)} keeps crashing: {worst.Report?.Status.LastExit}".TrimEnd(' ', ':');
+            return DescribeCrashing(worst, situation);
         if (instances.FirstOrDefault(instance => InstanceStates.IsTroubled(instance.State)) is { } troubled)
             return Describe(troubled, situation);
+        if (outcome.IsServer && instances.FirstOrDefault(instance => instance.State == InstanceStates.Exited) is { } ended)
+            return $"{LabelOf(ended, situation)} has exited with 0, and its 'restart' setting leaves it at that";
         if (outcome.Plan!.Unplaced > 0)
             return ShortfallOf(outcome);
         if (outcome.WaitsFor.Length > 0)
@@ -105,6 +151,9 @@ internal static class Troubles
     private static string LabelOf(PlacedInstance instance, Situation situation) =>
         $"{instance.Assignment.Service}.{instance.Assignment.Index} on "
         + (situation.Book.Nodes.GetValueOrDefault(instance.Node)?.Inventory.Name ?? "a lost node");
+
+    private static string DescribeCrashing(PlacedInstance instance, Situation situation) =>
+        $"{LabelOf(instance, situation)} keeps crashing: {instance.Report?.Status.LastExit}".TrimEnd(' ', ':');
 
     private static string Describe(PlacedInstance instance, Situation situation)
     {

@@ -19,11 +19,11 @@ internal sealed class RolloutTracker
 
     private readonly Acknowledgements _reeves = new();
     private readonly TrialJudge _judge;
+    private readonly RolloutWatch _watch = new();
     private readonly Dictionary<int, Instant> _gaps = [];
     private RolloutFailure? _failure;
     private (int Wave, int Height) _best;
     private Instant _progressAt;
-    private (Instant Since, int Restarts)? _whole;
     private TimeSpan _longestGap;
     private bool _isFallbackRefused, _isBackwards;
 
@@ -67,7 +67,7 @@ internal sealed class RolloutTracker
         var passesAt = wave is { IsFull: true } && wave.Approved.Count < facts.Plan.Slots.Count ? PassesAt(facts, record, wave, now) : Instant.Never;
         var needsPromotion = facts.Policy.StepOf(record.Wave).NeedsPromotion && wave?.OnTrial.Count > 0;
         var fault = FindFault(facts, step);
-        var doneAt = DoneAt(facts, record, ladder, now);
+        var doneAt = _watch.EndsAt(facts, record.IsGuarded, ladder.IsComplete, now);
         var isExcused = isHolding || record.Paused || facts.Envoy?.HasPermitted == true || Instant.Min(passesAt, doneAt) != Instant.Never;
         var isOverdue = IsOverdue(facts, (record.Wave, ladder.Rungs.Sum()), isExcused, now);
         if (isOverdue && fault is not null && record.IsGuarded)
@@ -132,15 +132,6 @@ internal sealed class RolloutTracker
         return facts.Instances.FirstOrDefault(it => facts.IsNew(it) && it.Stage == TrafficStage.Active && !_reeves.Confirm(it, it.Stage)) is { } unseen && _reeves.FindLaggard(unseen) is { } node
             ? $"{node} does not offer a new instance to its clients yet"
             : "";
-    }
-
-    // The time counts while all instances serve, and begins again with a crash. Without a way back there is nothing to watch for.
-    private Instant DoneAt(ServiceFacts facts, RolloutRecord record, Ladder ladder, Instant now)
-    {
-        var restarts = facts.Instances.Sum(instance => instance.Report?.Status.Restarts ?? 0);
-        _whole = !ladder.IsComplete ? null : _whole?.Restarts == restarts ? _whole : (now, restarts);
-        var watch = record.IsGuarded && facts.Instances.Count > 0 ? facts.Policy.Watch : TimeSpan.Zero;
-        return _whole?.Since + watch ?? Instant.Never;
     }
 
     private Instant PassesAt(ServiceFacts facts, RolloutRecord record, Wave wave, Instant now) => facts.Plan.Slots.Where(slot => wave.OnTrial.Contains(slot.Index))

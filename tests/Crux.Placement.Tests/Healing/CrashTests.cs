@@ -137,6 +137,24 @@ public sealed class CrashTests
     }
 
     [Fact]
+    public void A_drain_whose_replacement_crashes_everywhere_says_so_and_its_end_keeps_the_instance_that_serves()
+    {
+        _flock.Apply("run web1");
+        _flock.RunUntil("done");
+        var (pids, drain) = (_flock.Pids("web1"), Intent.IntentKeys.Drains + _flock.Nodes[0].Id);
+        _flock.Nodes[1..].ForEach(node => node.Crashes.Add("web1"));
+        _flock.Write(drain, []);
+        _flock.Run(30);
+        Assert.True(_flock.State.Services[0].ReplacementStuck);
+        Assert.Matches(@"^web1.0 on n\d+ keeps crashing: exit code 3$", _flock.State.Services[0].Replacement);
+
+        _flock.Write(drain, null);
+        _flock.Run(5);
+        Assert.False(Assert.Single(_flock.State.Instances).Outdated);
+        Assert.Equal(pids, _flock.Pids("web1"));
+    }
+
+    [Fact]
     public void A_count_that_is_raised_again_fills_the_gap()
     {
         var flock = new SimulatedFlock(3);

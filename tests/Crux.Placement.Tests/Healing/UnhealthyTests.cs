@@ -12,6 +12,8 @@ public sealed class UnhealthyTests
 
     private int Starts => _flock.Nodes.Sum(node => node.StartRequests);
 
+    private string Why => string.Join(' ', StateView.Of(_flock.Proctor.Snapshot, new() { Service = "web1" }).Services[0].Healing);
+
     [Theory]
     [InlineData("")]
     [InlineData("volume data")]
@@ -82,6 +84,52 @@ public sealed class UnhealthyTests
         _flock.Run(58);
 
         Assert.Equal(30 + 9, Starts);
+    }
+
+    [Fact]
+    public void A_restart_that_the_node_refuses_is_told_as_due_until_it_has_happened()
+    {
+        Start($"run web1 where name == \"n1\" {{ {Rule} }}");
+        var pids = _flock.Pids("web1");
+        _flock.Nodes[0].Frozen.Add(pids[0]);
+        _flock.Nodes[0].DiskProblem = "No space left on device.";
+        _flock.Invariant = () => Assert.DoesNotContain("Proctor has", Why);
+        _flock.Run(300);
+        Assert.Equal(pids, _flock.Pids("web1"));
+        Assert.Equal(
+            "web1.0 is due for a restart, because it stayed unhealthy. It still runs, because n1 refuses a new one: No space left on device.", Why);
+
+        _flock.Invariant = () => { };
+        _flock.Nodes[0].DiskProblem = null;
+        _flock.RunUntil(() => _flock.Serving("web1") == 1);
+        Assert.Equal("Proctor has restarted web1.0, because it stayed unhealthy.", Why);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("exclusive")]
+    public void One_that_hangs_at_each_start_on_one_node_goes_to_another_at_its_third_restart(string setting)
+    {
+        _flock.Nodes[0].FailsChecks.Add("web1");
+        _flock.Apply($"run web1 {{\n{Rule}\n{setting}\n}}");
+        _flock.Run(700);
+
+        Assert.Equal((1, 3, 4), (_flock.Serving("web1"), _flock.Nodes[0].StartRequests, Starts));
+        Assert.Contains("web1.0 has left n1, where restarts did not make it healthy.", Why);
+    }
+
+    [Theory]
+    [InlineData("x2 apart node", "", 2)]
+    [InlineData("", "volume data", 1)]
+    [InlineData("", "", 3)]
+    public void What_hangs_everywhere_stays_on_its_nodes_and_a_single_instance_tries_three(string count, string setting, int nodes)
+    {
+        _flock.Nodes.ForEach(node => node.FailsChecks.Add("web1"));
+        _flock.Apply($"run web1 {count} {{\n{Rule}\n{setting}\n}}");
+        _flock.Run(3_000);
+
+        Assert.Equal(nodes, _flock.Nodes.Count(node => node.StartRequests > 0));
+        Assert.InRange(Starts, 13, 30);
     }
 
     private void Start(string list)

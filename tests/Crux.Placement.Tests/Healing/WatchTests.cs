@@ -6,6 +6,8 @@ namespace Crux.Placement.Tests.Healing;
 /// <summary>The time for which a new version is watched, and what becomes of one that was reverted.</summary>
 public sealed class WatchTests
 {
+    private const string Checked = "port http\ncheck tcp on http";
+
     private readonly SimulatedFlock _flock = new(3);
 
     [Fact]
@@ -21,10 +23,40 @@ public sealed class WatchTests
         Assert.Contains("does not stay up", _flock.Rollout.Summary.Reason);
     }
 
+    [Fact]
+    public void A_version_that_hangs_within_the_watch_is_reverted_although_its_checks_fail_only_after_it()
+    {
+        Start($"run web1 {{ {Checked} }}");
+        _flock.Invariant = () => Assert.False(_flock.Rollout is { State: "done", Summary.Number: 2 });
+
+        _flock.Update(2, "stun");
+        _flock.RunUntil("reverted");
+        Assert.Contains("is unhealthy", _flock.Rollout.Summary.Reason);
+    }
+
+    [Theory]
+    [InlineData(20, 20)]
+    [InlineData(600, 46)]
+    public void A_late_check_prolongs_the_watch_until_it_passes_but_not_for_ever(int lateSeconds, int seconds)
+    {
+        Start($"run web1 {{ {Checked} }}");
+        _flock.Update(2);
+        _flock.RunUntil(() => _flock.Rollout.WaitsFor.StartsWith("all serve", StringComparison.Ordinal));
+        var whole = _flock.Now;
+        _flock.Nodes.ForEach(node => node.Suspects.Add("web1"));
+        _flock.RunUntil(() => _flock.Rollout.State == "done" || (_flock.Now - whole).TotalSeconds >= lateSeconds);
+        _flock.Nodes.ForEach(node => node.Suspects.Clear());
+
+        _flock.RunUntil("done");
+        Assert.InRange((_flock.Now - whole).TotalSeconds, seconds, seconds + 2);
+    }
+
     [Theory]
     [InlineData("", 10)]
+    [InlineData(Checked, 16.5)]
+    [InlineData(Checked + " every 1s", 12.5)]
     [InlineData("watch 5m", 300)]
-    public void An_update_is_done_when_all_have_served_for_the_time_even_beyond_the_deadline(string block, int seconds)
+    public void An_update_is_done_when_all_have_served_for_the_time_even_beyond_the_deadline(string block, double seconds)
     {
         Start($"run web1 x4 {{ {block} }}");
         _flock.Update(2);

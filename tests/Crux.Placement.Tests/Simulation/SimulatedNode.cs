@@ -11,7 +11,8 @@ namespace Crux.Placement.Tests.Simulation;
 /// <summary>The real dean's decisions, on a model of picket in which every change takes one step.</summary>
 /// <remarks>
 /// A program's name says what it does: crash, late (crashes 8 s after each start), quit, hang (never serves),
-/// sicken (fails its check once called), fail and freeze (its calls do), missing.
+/// sicken (fails its check once called), fail and freeze (its calls do), missing,
+/// and stun (hangs 10 s after its start, which a check of the default period finds as late as it can).
 /// </remarks>
 internal sealed class SimulatedNode(int number)
 {
@@ -71,6 +72,9 @@ internal sealed class SimulatedNode(int number)
     public HashSet<string> Crashes { get; } = [];
 
     public HashSet<string> FailsChecks { get; } = [];
+
+    /// <summary>The services whose checks are late, but never fail.</summary>
+    public HashSet<string> Suspects { get; } = [];
 
     /// <summary>The pids of the processes that answer nothing any more.</summary>
     public HashSet<int> Frozen { get; } = [];
@@ -183,10 +187,13 @@ internal sealed class SimulatedNode(int number)
                 _ when FailsChecks.Contains(service) =>
                     (status.Phase == InstancePhase.Serving ? InstancePhase.Unhealthy : status.Phase, status.Pid),
                 _ when spec.Id == Sick || Frozen.Contains(status.Pid) => (InstancePhase.Unhealthy, status.Pid),
+                _ when program == "stun" && HasRunFor(status.Pid, TimeSpan.FromSeconds(26), now) => (InstancePhase.Unhealthy, status.Pid),
                 _ when program == "hang" => (InstancePhase.Starting, status.Pid),
                 _ when program == "sicken" && (isCalled || status.Phase == InstancePhase.Unhealthy) => (InstancePhase.Unhealthy, status.Pid),
                 _ => (InstancePhase.Serving, status.Pid),
             };
+            var isSuspect = Suspects.Contains(service) || (program == "stun" && HasRunFor(status.Pid, TimeSpan.FromSeconds(16), now));
+            status.Suspect = isSuspect && status.Phase == InstancePhase.Serving;
         }
         Dean.Statuses = [.. _processes.Values.Select(it => it.Status.Clone())];
         var (starts, stops) = Dean.Step(now);
