@@ -58,8 +58,13 @@ internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user
     {
         if (isOverdue)
             Kill();
-        else if (_holdsInit && !LeaseEnded && main is not null && ContainerInit.Of(main.Pid) is { } init)
+        if (isOverdue || !_holdsInit || LeaseEnded || main is null)
+            return;
+        if (ContainerInit.Of(main.Pid) is { } init)
             StepWith(init, main);
+        // The init has exited between two steps, or has yet to start the program. A suspended runtime would wait for SIGKILL.
+        else
+            main.Signal(Libc.SigCont);
     }
 
     /// <summary>Sends the stop signal to the main process, which should stop its children, and then SIGCONT to all.</summary>
