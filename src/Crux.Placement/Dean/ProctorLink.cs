@@ -36,7 +36,7 @@ internal sealed class ProctorLink(
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        await node.Get<IGroupInfo>().WhenCreatedAsync(cancellationToken);
+        await WhenProctorMayExistAsync(cancellationToken);
         await dean.Adopted.WaitAsync(cancellationToken);
         node.Reeve.InterestsReported += dean.Changed.Set;
         for (var isFirstLeader = true; ; isFirstLeader = false)
@@ -51,6 +51,27 @@ internal sealed class ProctorLink(
 
     /// <summary>The node on which proctor should be running.</summary>
     public static Member? LeaderOf(GroupSnapshot view) => view is { Grade: LeaderGrade.Fenced, Leader: { } leader } ? view.Find(leader) : null;
+
+    // A dean needs nothing from etcd, and in a large flock it may have to wait minutes for its turn there.
+    private Task WhenProctorMayExistAsync(CancellationToken cancellationToken) => node.Options.Etcd is null
+        ? node.Get<IGroupInfo>().WhenCreatedAsync(cancellationToken)
+        : Loops.UntilFirstEndsAsync(cancellationToken, node.Get<IGroupInfo>().WhenCreatedAsync, WhenSealedAsync);
+
+    private async Task WhenSealedAsync(CancellationToken cancellationToken)
+    {
+        for (; ; await Task.Delay(ReportPeriod, node.Clock.Time, cancellationToken))
+        {
+            try
+            {
+                if ((await node.Orders.GetAuthorityAsync(cancellationToken)).Lineage != default)
+                    return;
+            }
+            catch (InvalidOperationException)
+            {
+                // The flock's loop is busy.
+            }
+        }
+    }
 
     private async Task FollowAsync(TimeSpan turn, CancellationToken cancellationToken)
     {
