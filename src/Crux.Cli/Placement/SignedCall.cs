@@ -17,7 +17,8 @@ internal static class SignedCall
     /// <param name="isInputAlwaysRead">The input then can't block the relaying node's other calls, and needs no connection of its own.</param>
     /// <param name="terminal">Takes the place of <paramref name="input"/>.</param>
     public static async Task<int> RunAsync(
-        PlacementClient client, string keyPath, NodeCommand command, Stream input, Action<ExecOutput> show, CancellationToken cancellationToken, bool isInputAlwaysRead = false,
+        PlacementClient client, string keyPath, NodeCommand command, Stream input, Action<ExecOutput> show,
+        CancellationToken cancellationToken, bool isInputAlwaysRead = false,
         ExecTerminal? terminal = null)
     {
         using var key = OperatorOrders.Read(keyPath);
@@ -25,7 +26,8 @@ internal static class SignedCall
         using var call = new CommandDesk.CommandDeskClient(client.Node.Invoker).Run(cancellationToken: cancellationToken);
         var withInput = terminal is not null || (input != Stream.Null && !isInputAlwaysRead);
         // A write fails when the node has ended the call. The reason is in the replies.
-        await call.RequestStream.WriteAsync(new CommandRequest { NodeId = command.NodeId, WithInput = withInput }, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await call.RequestStream.WriteAsync(new CommandRequest { NodeId = command.NodeId, WithInput = withInput }, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Task? sending = null;
         await foreach (var reply in call.ResponseStream.ReadAllAsync(cancellationToken))
         {

@@ -45,7 +45,8 @@ internal static class SpecRules
         if (spec.Volumes.Select(volume => VolumeId.Of(spec, volume)).Distinct().Count(id => VolumeId.TryParse(id.ToString(), out var read) && read == id) < spec.Volumes.Count)
             return "Each volume needs a name of its own, of letters, digits, '-' and '_'.";
         // For a process, a mount at a chosen path could replace a program that the launcher runs as root.
-        if (spec.Volumes.Any(volume => volume.Path.Length > 0 && !IsInContainer(volume.Path)) || InstanceFiles.PathsOf(spec).Any(path => !IsInner(path) && !IsInContainer(path)))
+        if (spec.Volumes.Any(volume => volume.Path.Length > 0 && !IsInContainer(volume.Path))
+            || InstanceFiles.PathsOf(spec).Any(path => !IsInner(path) && !IsInContainer(path)))
             return "The path of a volume or a file leads outside the instance. Only a container has absolute paths, and none may contain '..'.";
         return FindFolderProblem(spec);
 

@@ -55,7 +55,8 @@ internal sealed class CommandPeersService(NodeContext node) : CommandPeers.Comma
         }
     }
 
-    private static async IAsyncEnumerable<TerminalInput> ReadInputAsync(IAsyncStreamReader<CommandRequest> requests, CommandVerifier verifier, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private static async IAsyncEnumerable<TerminalInput> ReadInputAsync(
+        IAsyncStreamReader<CommandRequest> requests, CommandVerifier verifier, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         while (await requests.MoveNext(cancellationToken))
         {
