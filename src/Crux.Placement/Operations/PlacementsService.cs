@@ -50,7 +50,8 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader, L
     public override Task<StopReply> CheckStops(StopQuery request, ServerCallContext context) =>
         _proctor.CheckStopsAsync(request, context.CancellationToken);
 
-    public override Task<PreviewReply> Preview(PreviewRequest request, ServerCallContext context) => _proctor.PreviewAsync(request, context.CancellationToken);
+    public override Task<PreviewReply> Preview(PreviewRequest request, ServerCallContext context) =>
+        _proctor.PreviewCurrentAsync(request, context.CancellationToken);
 
     public override async Task GetLists(GetListsRequest request, IServerStreamWriter<ListState> responseStream, ServerCallContext context)
     {

@@ -1,8 +1,10 @@
 using System.Runtime.CompilerServices;
+using Crux.Intent;
 using Crux.Node.Systems;
 using Crux.Placement.Dean;
 using Crux.Scheduling;
 using Crux.Scheduling.Proctor;
+using Crux.Store;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -13,6 +15,8 @@ internal sealed class ProctorQueries(NodeContext node)
 {
     /// <summary>A dead leader answers nothing until the flock has noticed, and <c>crux</c> waits five seconds.</summary>
     private static readonly TimeSpan FirstAnswerLimit = TimeSpan.FromSeconds(4);
+
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50), StoreLimit = TimeSpan.FromSeconds(2);
 
     /// <summary>Proctor's state, or else this node's own instances and the reason.</summary>
     public async Task<PlacementState> GetStateAsync(StateRequest request, CancellationToken cancellationToken, TimeSpan? within = null)
@@ -35,6 +39,22 @@ internal sealed class ProctorQueries(NodeContext node)
     public IAsyncEnumerable<PlacementState> RelayStateAsync(StateRequest request, CancellationToken cancellationToken) =>
         StateParts.RelayAsync(
             ReadPartsAsync(request, FirstAnswerLimit, cancellationToken), problem => DescribeOwn(request, problem), cancellationToken);
+
+    /// <summary>A preview that includes the last change of a list or a horde. Proctor learns of a change a moment after its command has ended.</summary>
+    public async Task<PreviewReply> PreviewCurrentAsync(PreviewRequest request, CancellationToken cancellationToken)
+    {
+        var revision = await ReadListsRevisionAsync(cancellationToken);
+        for (var until = node.Clock.Now() + FirstAnswerLimit; ; await Task.Delay(RetryPause, node.Clock.Time, cancellationToken))
+        {
+            var reply = await PreviewAsync(request, cancellationToken);
+            if (reply.ListsRevision >= revision)
+                return reply;
+            if (node.Clock.Now() < until)
+                continue;
+            reply.Warnings.Add("Proctor has not seen the last change of a list or a horde, so this leaves it out.");
+            return reply;
+        }
+    }
 
     public async Task<PreviewReply> PreviewAsync(PreviewRequest request, CancellationToken cancellationToken)
     {
@@ -71,6 +91,21 @@ internal sealed class ProctorQueries(NodeContext node)
         RpcException { StatusCode: StatusCode.Unimplemented } => "The flock's leader runs a fulcrum that has no proctor. Upgrade it; 'crux leader' names it.",
         _ => "Proctor did not answer. It runs on the flock's leader; see 'crux leader'.",
     };
+
+    // 0 if group info does not answer: proctor can preview without it.
+    private async Task<long> ReadListsRevisionAsync(CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(StoreLimit);
+        try
+        {
+            return (await node.Get<IGroupInfo>().GetAsync(IntentKeys.ListsLock, limit.Token))?.Revision ?? 0;
+        }
+        catch (Exception problem) when (problem is GroupInfoException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        {
+            return 0;
+        }
+    }
 
     private StateAnswer DescribeOwn(StateRequest request, Exception problem)
     {
