@@ -62,7 +62,12 @@ public sealed record FileTemplate(TemplateText Text, IReadOnlyList<string> Servi
                 ? words[1]
                 : throw new SyntaxException(place, $"This line is already repeated for each instance of {repeated}.", $"Put {words[1]} on a line of its own.");
         }
-        string[] known = [.. ValueParser.Variables, .. owner.Program.Ports.Select(port => $"port.{port.Name}"), .. owner.Program.Volumes.Select(volume => $"volume.{volume.Name}")];
+        string[] known =
+        [
+            .. ValueParser.Variables,
+            .. owner.Program.Ports.Select(port => $"port.{port.Name}"),
+            .. owner.Program.AllVolumes.Select(volume => $"volume.{volume.Name}"),
+        ];
         if (words is ["manifest" or "secret", _, ..])
         {
             _ = ValueParser.KeyOf(name, place);

@@ -42,6 +42,7 @@ internal static class StatusRules
             StartedUnixMs = state.StartedUnixMs,
             Stale = state.Stale,
             FilesDigest = spec.FilesDigest,
+            Beside = spec.Beside?.Id ?? "",
         };
     }
 }

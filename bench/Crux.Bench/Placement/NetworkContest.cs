@@ -84,7 +84,9 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
         double.Parse(Regex.Match(text, pattern, RegexOptions.Multiline).Groups[1].Value, CultureInfo.InvariantCulture);
 
     private static double MegabytesPerSecond(string json) =>
-        JsonElement.Parse(json).GetProperty("end").GetProperty("sum_received").GetProperty("bits_per_second").GetDouble() / 8e6;
+        JsonElement.Parse(json).GetProperty("end").TryGetProperty("sum_received", out var sum)
+            ? sum.GetProperty("bits_per_second").GetDouble() / 8e6
+            : throw new InvalidOperationException(json);
 
     private static string Stream(string host, int port) => $"sleep 0.2; iperf3 --client {host} --port {port} --time {Seconds} --json";
 
@@ -116,8 +118,9 @@ internal sealed class NetworkContest(LabFlock flock, CruxScheduler crux, Cancell
         var calls = await InTurnsAsync(CallsPerSecond, () => InsideAsync(Calls("page", 5202)), () => OnAsync(0, Calls("127.0.0.1", 9102)));
         var published = await InTurnsAsync(MegabytesPerSecond, () => OnAsync(0, Stream(far, 5301)), () => OnAsync(0, Stream(far, 5201)));
         var publishedCalls = await InTurnsAsync(CallsPerSecond, () => OnAsync(0, Calls(far, 5302)), () => OnAsync(0, Calls(far, 5202)));
-        // pasta takes its settings from the default route.
-        const string Pasta = "pasta -q --config-net -t 5401:5201 -u none -T none -U none --runas 0 -- iperf3 --server --port 5201";
+        // pasta takes its settings from the default route. It exits if SIGPIPE is ignored, as it is in a child of .NET.
+        const string Pasta = "env --default-signal=PIPE pasta -q --config-net -t 5401:5201 -u none -T none -U none --runas 0 "
+            + "-- iperf3 --server --port 5201";
         await OnAsync(1, $"ip route add default via {flock.Nodes[0].Host.Address}; {Pasta} >/dev/null 2>&1 & sleep 1");
         var pasta = await InTurnsAsync(MegabytesPerSecond, () => OnAsync(0, Stream(far, 5301)), () => OnAsync(0, Stream(far, 5401)));
         await crux.CruxAsync(["delete", "speed", "--wait"], cancellationToken);

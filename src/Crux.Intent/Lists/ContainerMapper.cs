@@ -22,7 +22,9 @@ internal static class ContainerMapper
 
     private static ContainerSpec Map(ProgramSettings program)
     {
-        var (settings, isPrivate) = (program.Container, program.Network.IsPrivate);
+        var settings = program.Container;
+        // No released list has either, so these get the safer defaults.
+        var isPrivate = program.Network.IsPrivate || program.Beside is not null;
         return new()
         {
             User = settings.User,
@@ -34,8 +36,8 @@ internal static class ContainerMapper
             ImageCheck = settings.HasImageCheck switch
             {
                 true => ImageCheckUse.Required,
-                // An image's check is meant for its server, not for a job that borrows the image.
-                null when isPrivate && program is { Check: null, IsJob: false } => ImageCheckUse.IfAny,
+                // An image's check is meant for its server, not for a job or a sidecar that borrows the image.
+                null when isPrivate && program is { Check: null, IsJob: false, Beside: null } => ImageCheckUse.IfAny,
                 _ => ImageCheckUse.Never,
             },
             CheckPeriodMs = (int)settings.CheckPeriod.TotalMilliseconds,

@@ -17,7 +17,7 @@ internal static class ImageRules
     public static string? FindProblem(Service service, ListArtifact artifact) =>
         artifact.Exec == ListFormat.ImageExec ? null
         : service.Program.Image is not null ? $"'{service.Name}' has an 'image' line, but {artifact.Instance} is not an image. Publish one, or remove the line"
-        : service.Program.Volumes.FirstOrDefault(volume => volume.Path.Length > 0).Name is { } volume ? $"'{service.Name}' is not a container, so its volume can't have 'at'. Remove that, and give the program ${{volume.{volume}}}"
+        : service.Program.AllVolumes.FirstOrDefault(volume => volume.Path.Length > 0).Name is { } volume ? $"'{service.Name}' is not a container, so its volume can't have 'at'. Remove that, and give the program ${{volume.{volume}}}"
         : service.Program.Files.FirstOrDefault(file => file.Path[0] == '/')?.Path is { } path ? $"'{service.Name}' is not a container, so its file {path} needs a relative path. It is then in ${{dir}}"
         : service.Program.Folders.FirstOrDefault(folder => folder.Path[0] == '/').Path is { } place
             ? $"'{service.Name}' is not a container, so its folder {place} needs a relative path. It is then in ${{dir}}"

@@ -181,11 +181,14 @@ internal sealed record ListedService
     public ListedService WithPresent(Document? artifact, IReadOnlyDictionary<string, Document> manifests) =>
         With(artifact, manifests.GetValueOrDefault(Name), SecretOwners.Select(owner => manifests.GetValueOrDefault(owner)));
 
-    /// <summary>This program with the count and the nodes of another version. An exclusive one keeps its own.</summary>
-    public ListedService PlacedAs(ListedService other) => Statement.Program.IsExclusive ? this : this with
+    /// <summary>This program with the count and the nodes of another version. An exclusive one and a sidecar keep their own.</summary>
+    public ListedService PlacedAs(ListedService other)
     {
-        Statement = other.Statement with { Program = Statement.Program, Needs = Statement.Needs, Lines = [other.Statement.Lines[0], .. Statement.Lines.Skip(1)] },
-    };
+        if (Statement.Program.IsExclusive || (Statement.Program.Beside ?? other.Statement.Program.Beside) is not null)
+            return this;
+        string[] lines = [other.Statement.Lines[0], .. Statement.Lines.Skip(1)];
+        return this with { Statement = other.Statement with { Program = Statement.Program, Needs = Statement.Needs, Lines = lines } };
+    }
 
     /// <summary>What picket gets for one instance.</summary>
     public InstanceSpec SpecFor(string id, int index)

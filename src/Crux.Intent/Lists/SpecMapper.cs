@@ -50,6 +50,7 @@ internal sealed class SpecMapper(ManifestBinder binder)
         Retries = program.Retries,
         StopSignal = program.StopSignal,
         EnvoyKeys = { program.EnvoyKeys },
+        Beside = program.Beside is null ? null : new() { Service = program.Beside, Volumes = { program.SharedVolumes.Select(ToSpec) } },
     };
 
     /// <summary>A copy of <paramref name="spec"/> with the plaintext of its secrets.</summary>
@@ -65,6 +66,8 @@ internal sealed class SpecMapper(ManifestBinder binder)
     }
 
     private static string? SecretOf(TemplatePart part) => part.Variable.StartsWith(TemplateText.SecretPrefix, StringComparison.Ordinal) ? part.Variable[TemplateText.SecretPrefix.Length..] : null;
+
+    private static VolumeSpec ToSpec(SharedVolume volume) => new() { Name = volume.Name, Path = volume.Path, ReadOnly = volume.IsReadOnly };
 
     private static FileSpec ToSpec(FileLine file, Template? content)
     {

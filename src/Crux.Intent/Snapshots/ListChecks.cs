@@ -12,6 +12,8 @@ internal static class ListChecks
         if (intent.Bound(list).Select(service => service.Problem).OfType<string>().FirstOrDefault() is { } problem)
             return $"{problem}.";
         var names = list.Services.Select(service => service.Name).ToHashSet();
+        if (list.Services.FirstOrDefault(service => service.Statement.Program.Beside is { } main && !names.Contains(main)) is { } alone)
+            return $"'{alone.Name}' runs beside '{alone.Statement.Program.Beside}', which is not in this list. Put both into one list.";
         if (intent.Services.FirstOrDefault(service => service.List != list.Name && names.Contains(service.Name)) is { } taken)
             return $"The list '{taken.List}' already runs '{taken.Name}'. Change it there, or remove it from there first; 'crux lists {taken.List}' shows that list.";
         var all = intent.With(list).Services.Where(service => service.Horde == list.Body.Horde).ToDictionary(service => service.Name);

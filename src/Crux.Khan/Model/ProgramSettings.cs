@@ -66,6 +66,15 @@ public sealed record ProgramSettings
     /// <summary>Volumes, each with its path in the container if the line names one.</summary>
     public IReadOnlyList<(string Name, string Path)> Volumes { get; init; } = [];
 
+    /// <summary>For a sidecar: its main service. It runs next to each instance of that, in the same network.</summary>
+    public string? Beside { get; init; }
+
+    /// <summary>For a sidecar: the volumes of its main service that it sees.</summary>
+    public IReadOnlyList<SharedVolume> SharedVolumes { get; init; } = [];
+
+    /// <summary>Its own volumes and the shared ones.</summary>
+    public IEnumerable<(string Name, string Path)> AllVolumes => Volumes.Concat(SharedVolumes.Select(volume => (volume.Name, volume.Path)));
+
     /// <summary>Files to render, each with the path of its template.</summary>
     public IReadOnlyList<FileLine> Files { get; init; } = [];
 
@@ -95,6 +104,9 @@ public sealed record ProgramSettings
     {
         get
         {
+            // A sidecar has no choice of nodes, and its statement does not say which network it is in.
+            if (Beside is not null)
+                return [];
             if (Network.IsPrivate)
                 return Network.Ports.Select(port => port.Published ?? 0).Where(number => number > 0).Distinct();
             // The planner asks for each instance, and most have none, so that case allocates nothing.

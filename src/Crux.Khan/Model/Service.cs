@@ -63,7 +63,7 @@ public sealed record Service
     /// <summary>The services whose placement this one's depends on.</summary>
     public IReadOnlyList<string> PlacedAfter()
     {
-        var near = Preferences.Select(preference => preference.Near).OfType<string>();
+        var near = Preferences.Select(preference => preference.Near).Append(Program.Beside).OfType<string>();
         return [.. near.Union(Sets().OfType<NodeSet.NodesOf>().Select(set => set.Service)).Order(StringComparer.Ordinal)];
     }
 

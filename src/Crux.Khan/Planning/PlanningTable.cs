@@ -60,8 +60,10 @@ public sealed class PlanningTable
         var service = input.Service;
         input = input with { Present = [.. input.Present.Where(slot => _nodes.Has(slot.Node))] };
         Reserve(service.Name, []);
-        var plan = new ServicePlanner(input, _nodes, NodesOf) { Room = RoomFor(input) }.Plan();
-        var planned = plan.Slots.Select(slot => new Reservation(slot.Node, service.Program));
+        var plan = service.Program.Beside is { } main
+            ? SidecarPlanner.Plan(input, ReservedBy(main), _nodes, RoomFor(input))
+            : new ServicePlanner(input, _nodes, NodesOf) { Room = RoomFor(input) }.Plan();
+        var planned = plan.Slots.Select(slot => new Reservation(slot.Node, service.Program) { Index = slot.Index });
         Reserve(service.Name, planned.Concat(plan.Misplaced.Select(it => input.ReservationOf(it.Slot))));
         return plan;
     }

@@ -4,7 +4,8 @@ using Crux.Khan.Model;
 namespace Crux.Khan.Syntax;
 
 /// <summary>Reads one <c>{ … }</c> block.</summary>
-internal sealed class BlockParser(TokenReader tokens, bool isJob)
+/// <param name="head">What the statement's first line has said.</param>
+internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
 {
     private const int MaxVariables = 256, MaxCores = 1_024, MaxRetries = 1_000;
     private const long MinMemoryBytes = 4 << 20;
@@ -27,7 +28,7 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
     private readonly NetworkParser _network = new(tokens);
     private readonly ContainerParser _container = new(tokens);
     private readonly HashSet<string> _seen = [];
-    private ProgramSettings _program = new() { IsJob = isJob };
+    private ProgramSettings _program = head;
 
     /// <param name="isChecked">False skips the block of a statement that was refused as a whole.</param>
     public ProgramSettings Read(bool isChecked)
@@ -50,7 +51,7 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
             var meant = Spelling.Closest(use.Text, _network.PortNames);
             tokens.Report(use, $"The block declares no port {use.Quoted}.", meant is null ? $"Add a line: port {use.Text}" : $"Did you mean '{meant}'?");
         }
-        foreach (var use in _values.VolumeUses.Where(use => _program.Volumes.All(volume => volume.Name != use.Text)))
+        foreach (var use in _values.VolumeUses.Where(use => _program.AllVolumes.All(volume => volume.Name != use.Text)))
             tokens.Report(use, $"The block declares no volume {use.Quoted}.", $"Add a line: volume {use.Text}");
         _network.Check(_program, _values.PortUses);
         _container.Check(_program);
@@ -60,11 +61,13 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
     private void Setting()
     {
         var word = tokens.Next;
-        if (isJob && (word.Is("restart") || word.Is("update") || word.Is("watch") || word.Is("envoy")))
+        if (_program.IsJob && (word.Is("restart") || word.Is("update") || word.Is("watch") || word.Is("envoy")))
             throw new SyntaxException(word, $"A job has no {word.Quoted} setting.", "Remove it. 'retry 3' starts a failed job again, and each run uses the newest statement.");
-        if (!isJob && word.Is("retry"))
+        if (!_program.IsJob && word.Is("retry"))
             throw new SyntaxException(word, "Only a job has 'retry'.", "Use 'restart on-failure', or start the statement with 'once'.");
         var setting = Array.Find(Settings, word.Is) ?? throw tokens.Unexpected($"a setting ({string.Join(", ", Settings)}) or '}}'", "memory 128MiB", Settings);
+        if (_program.Beside is not null && SidecarChecker.FindRefusal(setting) is { } advice)
+            throw new SyntaxException(word, $"A sidecar has no {word.Quoted} setting.", advice);
         tokens.Take();
         if (setting == "restart" && tokens.TryTake("unhealthy"))
             setting = RestartUnhealthy;
@@ -92,13 +95,13 @@ internal sealed class BlockParser(TokenReader tokens, bool isJob)
             "stop" => _program with { StopWithin = StopWithin() },
             "update" => _program with { Update = _program.Update with { Steps = new UpdateParser(tokens).Read() } },
             "image" => _program with { Image = _resources.Image() },
-            "volume" => _program with { Volumes = [.. _program.Volumes, _resources.Volume(_program)] },
+            "volume" => _resources.Volume(_program),
             "file" => _program with { Files = [.. _program.Files, _resources.File(_program)] },
             "files" => _program with { Folders = [.. _program.Folders, _resources.Folder(_program)] },
             "on" => _program with { ChangeSignal = _resources.OnChange() },
             "uses" => _network.Use(_program),
             "retry" => _program with { Retries = _values.Whole(0, MaxRetries, "a number of retries", "retry 3") },
-            "deadline" when isJob => _program with { RunLimit = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(30), "from 1s to 30d") },
+            "deadline" when _program.IsJob => _program with { RunLimit = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(30), "from 1s to 30d") },
             "deadline" => _program with { Update = _program.Update with { Deadline = _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromDays(1), "from 1s to 1d") } },
             "follow" => _program with { Update = _program.Update with { Follows = true } },
             "envoy" => _program with { Envoy = _values.ServiceName(EnvoyExample).Api, EnvoyKeys = EnvoyKeys() },

@@ -57,7 +57,7 @@ internal sealed class ContainerParser(TokenReader tokens)
     {
         foreach (var (at, path) in _targets)
         {
-            if (program.Volumes.Any(volume => volume.Path == path) || program.Folders.Any(folder => folder.Path == path))
+            if (program.AllVolumes.Any(volume => volume.Path == path) || program.Folders.Any(folder => folder.Path == path))
                 tokens.Report(at, $"A volume or a folder is at {at.Quoted} too.", "Change or remove one of the two lines.");
             if (program.Files.FirstOrDefault(file => IsWithin(file.Path, path))?.Path is { } hidden)
                 tokens.Report(at, $"{at.Quoted} would hide the file {hidden}.", "Put the file somewhere else.");

@@ -28,8 +28,9 @@ internal static class ListChecker
             if (service.Program.IsExclusive && (service.On is not null || service.Min > 1 || service.Count is not Count.Number { Value: <= 1 }))
                 tokens.Report(name, $"'{service.Name}' is exclusive, so it has only one instance.", "Remove its count or its 'on'; use 'where' to choose nodes.");
         }
+        SidecarChecker.Check(byName, tokens);
         if (ServiceOrder.FindCycle([.. byName.Values.Select(it => it.Service)]) is { } cycle)
-            tokens.Report(byName[cycle[0]].Name, $"These services depend on each other: {string.Join(" -> ", cycle)}.", "Remove one 'nodes', 'near' or 'after'. To keep a service's own instances apart, use 'apart'.");
+            tokens.Report(byName[cycle[0]].Name, $"These services depend on each other: {string.Join(" -> ", cycle)}.", "Remove one 'nodes', 'near', 'beside' or 'after'. To keep a service's own instances apart, use 'apart'.");
     }
 
     private static void CheckSets(NamedSets names, TokenReader tokens)

@@ -70,7 +70,12 @@ internal sealed class NetworkParser(TokenReader tokens)
     public void Check(ProgramSettings program, IEnumerable<Token> portUses)
     {
         foreach (var (at, otherwise) in program.Network.IsPrivate ? [] : _needPrivate)
-            tokens.Report(at, $"{at.Quoted} needs a private network.", $"Add the line 'network private', or {otherwise}.");
+        {
+            if (program.Beside is { } main)
+                tokens.Report(at, $"A sidecar can't have {at.Quoted}.", $"Put the line into the block of {HordeNames.LocalOf(main)}, whose network it shares.");
+            else
+                tokens.Report(at, $"{at.Quoted} needs a private network.", $"Add the line 'network private', or {otherwise}.");
+        }
         if (program.Check is { Port.Length: > 0 } check && program.Network.OptionsOf(check.Port) is { IsUdp: true })
             tokens.Report(portUses.Last(use => use.Text == check.Port), "A check can't use a UDP port.", "Name a TCP port, or use 'check exec'.");
     }

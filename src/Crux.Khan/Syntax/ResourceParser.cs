@@ -26,17 +26,20 @@ internal sealed class ResourceParser(TokenReader tokens)
         return image;
     }
 
-    public (string, string) Volume(ProgramSettings program)
+    public ProgramSettings Volume(ProgramSettings program)
     {
         const string Example = "volume data, or in a container: volume data at \"/var/lib/db\"";
         var name = tokens.Expect(TokenKind.Word, "a name for the volume", Example);
         if (!NameRules.Holds(name.Text) || name.Text.Contains('.', StringComparison.Ordinal))
             throw new SyntaxException(name, $"{name.Quoted} can't be the name of a volume.", $"Use up to {NameRules.MaxLength} letters, digits, '-' and '_', with a letter first.");
+        var isShared = TakeOwner(name, program);
         var (token, path) = (tokens.AfterNext, tokens.TryTake("at") ? Path(Example) : "");
         if (path is [not '/', ..])
             throw new SyntaxException(token, $"{token.Quoted} is not an absolute path.", $"For example: {Example}");
-        DemandNew(name, "volume", program.Volumes, it => it.Name == name.Text || (path.Length > 0 && it.Path == path));
-        return (name.Text, path);
+        DemandNew(name, "volume", [.. program.AllVolumes], it => it.Name == name.Text || (path.Length > 0 && it.Path == path));
+        return isShared
+            ? program with { SharedVolumes = [.. program.SharedVolumes, new(name.Text, path, tokens.TryTake("read-only"))] }
+            : program with { Volumes = [.. program.Volumes, (name.Text, path)] };
     }
 
     public FileLine File(ProgramSettings program)
@@ -76,6 +79,23 @@ internal sealed class ResourceParser(TokenReader tokens)
             throw new SyntaxException(at, $"{at.Quoted} conflicts with an earlier '{setting}' line.", "Change or remove one of them.");
         if (earlier.Count == MaxOfAKind)
             throw new SyntaxException(at, $"A block has at most {MaxOfAKind} '{setting}' lines.", "Remove some.");
+    }
+
+    // Reads 'of SERVICE'. A volume of its own would tie a sidecar to a node that its main service may leave.
+    private bool TakeOwner(Token volume, ProgramSettings program)
+    {
+        var main = program.Beside is null ? "SERVICE" : HordeNames.LocalOf(program.Beside);
+        var example = $"volume {volume.Text} of {main}";
+        if (!tokens.TryTake("of"))
+        {
+            return program.Beside is null
+                ? false
+                : throw new SyntaxException(volume, "A sidecar has no volume of its own.", $"Declare it on {main}, and write: {example}");
+        }
+        var owner = tokens.Next;
+        if (_values.ServiceName(example).Api == program.Beside)
+            return true;
+        throw new SyntaxException(owner, $"Only a sidecar of {owner.Quoted} can use its volumes.", $"Write 'beside {owner.Text}' in the 'run' line.");
     }
 
     private (string Path, string Source) Copy(ProgramSettings program, string what, string example)

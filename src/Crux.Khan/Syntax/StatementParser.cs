@@ -8,7 +8,7 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
     private const string RunExample = "run web1 x2 where cores >= 4 apart rack";
     private const int DefaultWeight = 50, MaxWeight = 100;
 
-    private static readonly string[] Clauses = ["on", "where", "apart", "prefer", "near", "after", "min", "max"];
+    private static readonly string[] Clauses = ["on", "where", "apart", "prefer", "near", "after", "min", "max", "beside"];
 
     private readonly ValueParser _values = new(tokens);
     private readonly ExpressionParser _expressions = new(tokens, names);
@@ -23,9 +23,9 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
             Service? service = null;
             tokens.ReadLine(() => service = Statement());
             tokens.SkipLineEnds();
-            var program = new ProgramSettings { IsJob = first.Is("once") || first.Is("every") };
+            var program = new ProgramSettings { IsJob = first.Is("once") || first.Is("every"), Beside = service?.Program.Beside };
             if (tokens.Next.Is("{"))
-                program = new BlockParser(tokens, program.IsJob).Read(isChecked: first.Is("run") || program.IsJob);
+                program = new BlockParser(tokens, program).Read(isChecked: first.Is("run") || program.IsJob);
             else if (tokens.Position == start || (tokens.Next.Is("}") && tokens.Next.Line == first.Line))
                 tokens.Take();
             if (service is not null)
@@ -90,10 +90,12 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
             var word = tokens.Next;
             var clause = IsCount(word) ? "x" : Array.Find(Clauses, word.Is)
                 ?? throw tokens.Unexpected("a count, a clause such as 'where', or '{'", RunExample, [.. Clauses, "and", "or"]);
-            if (!seen.Add(clause) && clause is "x" or "on" or "min" or "max")
+            if (!seen.Add(clause) && clause is "x" or "on" or "min" or "max" or "beside")
                 throw new SyntaxException(word, $"The statement already has {(clause == "x" ? "a count" : word.Quoted)}.", "Remove one of them.");
             if (seen.Contains("on") && seen.Overlaps(["x", "min", "max"]))
                 throw new SyntaxException(word, "'on' runs one instance on each node of its set, so it takes no count.", "For a count among certain nodes, write: x2 where SET");
+            if (seen.Contains("beside") && seen.Any(other => other is not ("beside" or "after")))
+                throw new SyntaxException(word, "A sidecar runs wherever its main service does.", "Put counts and rules for nodes on that service.");
             service = Clause(service, clause);
             if (service.Min > service.Max)
                 throw new SyntaxException(word, "'min' is larger than 'max'.", "Swap them, or remove one.");
@@ -111,6 +113,7 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
             "min" => service with { Min = _values.Whole(0, KhanList.MaxCount, "a count", "x10% min 2") },
             "max" => service with { Max = _values.Whole(0, KhanList.MaxCount, "a count", "x10% max 20") },
             "on" => service with { On = _expressions.Set() },
+            "beside" => service with { Program = new() { Beside = _values.ServiceName("run shipper1 beside db1").Api } },
             "where" => service with { Where = [.. service.Where, .. Conjuncts(_expressions.Set())] },
             "apart" => service with { Apart = [.. service.Apart.Union(Several(() => _expressions.Attribute("apart rack")))] },
             "after" => service with { After = [.. service.After, .. Several(Prerequisite)] },

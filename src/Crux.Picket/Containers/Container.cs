@@ -85,8 +85,12 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
     public string[] PrepareRun(RunSources sources, Invocation invocation, StandardStreams streams, PrivateNetwork? network)
     {
         var spec = stored.Start.Spec;
-        using var users = network is null ? UserNamespace.Create(stored.User, site.Isolation.Group) : NetworkNamespace.OwnerOf(network.Handle);
-        IEnumerable<(string Source, string Target)> shared = network is null ? SharedPaths.Select(path => (path, path)) : NameFiles.Of(folder);
+        // A sidecar has its own uids, and so no rights over the network. It can't mount that network's /sys either.
+        var own = spec.Beside is null ? network : null;
+        using var users = own is null ? UserNamespace.Create(stored.User, site.Isolation.Group) : NetworkNamespace.OwnerOf(own.Handle);
+        IEnumerable<(string Source, string Target)> shared = network is null ? SharedPaths.Select(path => (path, path))
+            : own is null ? NameFiles.Of(folder).Append(("/sys", "/sys"))
+            : NameFiles.Of(folder);
         var crun = Enter(users);
         var root = MountRoot(sources.Image, users);
         foreach (var file in spec.Files.Where(file => file.Path[0] == '/'))
@@ -101,14 +105,15 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
             .. shared.Where(it => Libc.RealPath(it.Source) is not null && !replaced.Contains(it.Target))
                 .Select(it => new BindMount(it.Source, it.Target, false)),
             .. spec.Folders.Where(copy => copy.Path[0] == '/').Select(copy => new BindMount(folder.Files + copy.Path, copy.Path, false)),
-            .. spec.Volumes.Select(volume => new BindMount(site.Volumes.PathOf(VolumeId.Of(spec, volume)), ContainerPaths.Of(volume), true)),
+            .. SidecarRules.AllVolumesOf(spec)
+                .Select(it => new BindMount(site.Volumes.PathOf(SidecarRules.IdOf(spec, it)), ContainerPaths.Of(it), !it.ReadOnly)),
             .. sources.Host.Attach(Bundle, users, stored.User),
         ];
         if (container.Init)
             binds.Add(new(ContainerInit.FindProgram() ?? throw new InstanceRefusedException(ContainerInit.Missing), ContainerPaths.Init, false));
         var bundle = RuntimeConfig.Bundle(container, ProcessOf(invocation, isMain: true), root.Root, binds);
         if (network is not null)
-            RuntimeConfig.AddPrivateNetwork(bundle, NetworkLayout.HostNameOf(spec));
+            RuntimeConfig.AddPrivateNetwork(bundle, NetworkLayout.HostNameOf(spec), mountsSys: own is not null);
         File.WriteAllText(Path.Combine(Bundle, "config.json"), bundle.ToJsonString());
         return [.. crun, "run", "--bundle", Bundle, Name];
     }

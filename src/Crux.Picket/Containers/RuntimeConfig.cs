@@ -58,10 +58,12 @@ internal static class RuntimeConfig
     }
 
     /// <summary>Gives the container a host name, and a <c>/sys</c> that shows its own interfaces.</summary>
-    public static void AddPrivateNetwork(JsonObject bundle, string hostName)
+    public static void AddPrivateNetwork(JsonObject bundle, string hostName, bool mountsSys)
     {
         bundle["hostname"] = hostName;
         bundle["linux"]!["namespaces"]!.AsArray().Add((JsonNode)new JsonObject { ["type"] = "uts" });
+        if (!mountsSys)
+            return;
         var mounts = bundle["mounts"]!.AsArray();
         mounts.Insert(0, Mount("sysfs", "sysfs", "/sys", "nodev", "noexec", "ro"));
         // Runtimes read their limits there.

@@ -25,7 +25,8 @@ internal sealed class CommandLine(StoredSpec stored, InstanceFolder folder, stri
 
     /// <summary>What <c>${…}</c> may stand for.</summary>
     public static Dictionary<string, string> Variables(InstanceSpec spec, string directory, string nodeName, string nodeAddress, IDictionary<string, int> ports, Func<VolumeSpec, string> pathOf) =>
-        new(ports.Select(port => KeyValuePair.Create($"port.{port.Key}", $"{port.Value}")).Concat(spec.Volumes.Select(volume => KeyValuePair.Create($"volume.{volume.Name}", pathOf(volume)))))
+        new(ports.Select(port => KeyValuePair.Create($"port.{port.Key}", $"{port.Value}"))
+            .Concat(SidecarRules.AllVolumesOf(spec).Select(volume => KeyValuePair.Create($"volume.{volume.Name}", pathOf(volume)))))
         {
             ["dir"] = directory,
             ["node.name"] = nodeName,

@@ -29,12 +29,13 @@ internal sealed class Instance
     private long _leaseMs;
     private long _pumpAtMs;
     private int _checking;
+    private bool _waitsForSidecars;
 
     /// <param name="changed">Called after each change of <see cref="View"/>.</param>
     public Instance(LauncherSite site, StoredSpec stored, InstanceFolder folder, InstanceState state, Action changed)
     {
         (_site, Stored, Folder, _state, _changed, _leaseMs) = (site, stored, folder, state, changed, state.LeaseBootMs);
-        (_sandbox, _log, _summary) = (new Sandbox(site, stored, folder), new OutputLog(folder.Root), Summarize(Spec));
+        (_sandbox, _log, _summary) = (new Sandbox(site, stored, folder), new OutputLog(folder.Root), SpecRules.Summarize(Spec));
         _files = new InstanceFiles(stored, folder, _sandbox, site.Isolation.Users);
         _ports = new InstancePorts(site, stored, folder, _files);
         (state.Version, state.User) = (Wire.Version, stored.User);
@@ -73,7 +74,7 @@ internal sealed class Instance
         }
         if ((_tree = ProcessTree.Adopt(_state)) is not null)
             _log.Open(OwnUser);
-        if (_tree?.Main is { } main && _state.Network is not null)
+        if (_tree?.Main is { } main && _state.Network is not null && Spec.Beside is null)
             _site.Networks.Adopt(Stored, _state.Network, main);
         ScrubIfStopped();
         Publish();
@@ -159,7 +160,7 @@ internal sealed class Instance
                 main.Signal(Spec.ChangeSignal);
             }
             Folder.WriteSpec(Stored);
-            _summary = Summarize(Spec);
+            _summary = SpecRules.Summarize(Spec);
             Save();
         }
     }
@@ -219,7 +220,7 @@ internal sealed class Instance
                 Supervise(tree, now, ready);
             if (_tree is null)
                 Advance(now);
-            var due = _exit is not null || _state is { Phase: InstancePhase.Stopping, DrainDueBootMs: 0, HasInit: true } ? now + PauseMs
+            var due = _exit is not null || _waitsForSidecars || _state is { Phase: InstancePhase.Stopping, DrainDueBootMs: 0, HasInit: true } ? now + PauseMs
                 : _state is { Phase: InstancePhase.Stopping, DrainDueBootMs: > 0 } ? _state.DrainDueBootMs
                 : _state.Phase is InstancePhase.Backoff or InstancePhase.Stopping ? Math.Max(_state.DueBootMs, now + PauseMs)
                 : long.MaxValue;
@@ -231,23 +232,14 @@ internal sealed class Instance
         }
     }
 
-    // Without anything that may hold a secret.
-    private static InstanceSpec Summarize(InstanceSpec spec)
-    {
-        var summary = spec.Clone();
-        summary.Command.Clear();
-        summary.Environment.Clear();
-        summary.Files.Clear();
-        summary.Folders.Clear();
-        summary.Layers.Clear();
-        summary.Check?.Command.Clear();
-        return summary;
-    }
-
-    // Sends the stop signal unless a gateway still has connections to it and may have. Only then does 'stop within' begin.
+    // Sends the stop signal unless a gateway still has connections to it and may have. Then it waits for its sidecars.
+    // Only after both does 'stop within' begin.
     private bool TryEndDrain(long now)
     {
         if (_tree is not null && _exit is null && now < _state.DrainDueBootMs && !_drainedBy.IsSupersetOf(_site.Gateways.Pids))
+            return false;
+        _waitsForSidecars = !_site.Sidecars.TryStopAll(Spec.Id, _state.Interrupted) && Lifecycle.MayDelayStop(Spec, LeaseMs, now);
+        if (_waitsForSidecars)
             return false;
         _state.DrainDueBootMs = 0;
         _state.DueBootMs = now + Lifecycle.StopMsOf(Spec);
@@ -284,7 +276,7 @@ internal sealed class Instance
 
     private void Advance(long now)
     {
-        if (_state.Phase == InstancePhase.Stopping)
+        if (_state is { Phase: InstancePhase.Stopping, DrainDueBootMs: 0 })
         {
             Ended(_state.LastExit, succeeded: true, leaseEnded: false, now);
             return;

@@ -65,6 +65,8 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
                 site.Log($"Skipped {folder.Root}: {problem.Message}");
             }
         }
+        foreach (var sidecar in All.Where(it => it.Spec.Beside is not null && it.View.State.Phase != InstancePhase.Stopped))
+            AdoptSidecar(sidecar);
         try
         {
             _ports.Save();
@@ -92,6 +94,8 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
             return;
         if (All.Count(instance => instance.View.State.Phase != InstancePhase.Stopped) >= MaxInstances)
             throw new InstanceRefusedException($"This node has {MaxInstances} instances, which is the limit. Add nodes.");
+        if (spec.Beside is not null)
+            spec.PrivateNetwork = DemandMain(spec).Spec.PrivateNetwork;
         if (spec.Image && Container.FindObstacle(spec, site.Isolation) is { } obstacle)
             throw new InstanceRefusedException(obstacle);
         if (LauncherFeatures.FindProblem(spec, site.Features) is { } missing)
@@ -155,6 +159,25 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     public bool TryRemoveFiles(Instance instance) => TryChange(instance, () => Array.ForEach(instance.Folder.Written, site.Trash.Add));
 
     public void SweepArtifacts() => site.Artifacts.Sweep(UsedArtifacts);
+
+    private Instance? FindMain(InstanceSpec sidecar) =>
+        Find(sidecar.Beside.Id) is { View.State.Phase: not (InstancePhase.Stopping or InstancePhase.Stopped) } main ? main : null;
+
+    private Instance DemandMain(InstanceSpec sidecar)
+    {
+        var main = FindMain(sidecar) ?? throw new InstanceRefusedException($"{sidecar.Beside.Service}.{sidecar.Index} is not running here.");
+        var problem = SidecarRules.FindProblem(sidecar, main.Spec, site.Isolation is { Mounts: true, Users: true });
+        return problem is null ? main : throw new InstanceRefusedException(problem);
+    }
+
+    private void AdoptSidecar(Instance sidecar)
+    {
+        site.Sidecars.Add(sidecar);
+        // The main instance may be between two runs. Its next one must not get another network than its sidecar has.
+        var main = Find(sidecar.Spec.Beside.Id);
+        if (main is { View.State.Phase: not InstancePhase.Stopped } && sidecar is { Tree.Main: { } process, View.State.Network: { } network })
+            site.Networks.Adopt(main.Stored, network, process);
+    }
 
     private void Release(string id)
     {
@@ -224,6 +247,7 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     {
         var folder = new InstanceFolder(Path.Combine(site.Instances, call.Spec.Id));
         var stored = new StoredSpec { Version = Wire.Version, Start = call, User = previous?.Stored.User ?? VolumeUserOf(call.Spec) ?? DrawUser(call.Spec) };
+        stored.MainBlock = call.Spec.Beside is { } beside && Find(beside.Id) is { Spec.Image: true } main ? main.Stored.User : 0;
         var created = new List<VolumeId>();
         foreach (var (service, addresses) in previous?.Stored.Start.Addresses ?? [])
             call.Addresses.TryAdd(service, addresses);
@@ -246,6 +270,8 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
             var instance = new Instance(site, stored, folder, state, changed);
             instance.Begin();
             _instances[call.Spec.Id] = instance;
+            if (call.Spec.Beside is not null)
+                AddSidecar(instance);
             foreach (var volume in call.Spec.Volumes)
                 site.Volumes.Confirm(VolumeId.Of(call.Spec, volume));
         }
@@ -262,6 +288,14 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
             folder.WriteState(previous.View.State);
             throw;
         }
+    }
+
+    // Either the main instance sees the sidecar when it stops, or this sees that it is stopping.
+    private void AddSidecar(Instance sidecar)
+    {
+        site.Sidecars.Add(sidecar);
+        if (FindMain(sidecar.Spec) is null)
+            sidecar.Stop();
     }
 
     private void PrepareVolume(StoredSpec stored, VolumeSpec volume, string path)

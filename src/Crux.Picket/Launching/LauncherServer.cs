@@ -218,7 +218,8 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
 
     private void LendSockets(SocketsCall call, NetworkStream stream)
     {
-        var network = site.Networks.Find(call.Id) ?? throw new InstanceRefusedException("the instance has no private network now");
+        var id = supervisor.Table.Find(call.Id) is { } instance ? SidecarRules.NetworkOf(instance.Spec) : call.Id;
+        var network = site.Networks.Find(id) ?? throw new InstanceRefusedException("the instance has no private network now");
         if (call.Count > 0)
             network.LendSockets(Math.Min(call.Count, Descriptors.Max), Send);
         else

@@ -22,6 +22,8 @@ internal sealed record LauncherSite(string Folder, uint NodeUser, Isolation Isol
 
     public NetworkTable Networks { get; } = new(Folder, Log);
 
+    public SidecarTable Sidecars { get; } = new();
+
     public GatewayKeeper Gateways { get; } = new(Folder, NodeUser, Runtime, Log);
 
     /// <summary>Those of <see cref="LauncherFeatures"/> that this machine allows now.</summary>

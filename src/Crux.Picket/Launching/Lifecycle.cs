@@ -32,6 +32,9 @@ internal static class Lifecycle
         return spec.Exclusive ? Math.Clamp((leaseMs - LeaseTermMs - now) / 2, 0, wanted) : wanted;
     }
 
+    /// <summary>Whether the stop signal may wait for sidecars. An exclusive program must have time to stop before its lease ends.</summary>
+    public static bool MayDelayStop(InstanceSpec spec, long leaseMs, long now) => MayRun(spec, leaseMs - (2 * LeaseTermMs), now);
+
     public static bool MayRun(InstanceSpec spec, long leaseMs, long now) => !spec.Exclusive || now < leaseMs - LeaseTermMs;
 
     /// <summary>Moves <paramref name="state"/> to the phase that follows the exit of all its processes.</summary>

@@ -55,8 +55,8 @@ internal sealed class Sandbox
     {
         if (!_stored.Start.Spec.PrivateNetwork)
             return null;
-        var network = _site.Networks.Ensure(_stored, _site.Isolation.Group);
-        NameFiles.Write(_folder, _stored.Start.Spec, network.Address);
+        var network = _stored.Start.Spec.Beside is null ? _site.Networks.Ensure(_stored, _site.Isolation.Group) : FindNetwork();
+        NameFiles.Write(_folder, _stored.Start.Spec, network);
         return network.State;
     }
 
@@ -127,15 +127,18 @@ internal sealed class Sandbox
             throw new InstanceRefusedException($"{path} is neither a Linux program nor a script that starts with '#!'. Name its interpreter in 'exec'.");
     }
 
-    private string PathOf(VolumeSpec volume) => _site.Volumes.PathOf(VolumeId.Of(_stored.Start.Spec, volume));
+    private string PathOf(VolumeSpec volume) => _site.Volumes.PathOf(SidecarRules.IdOf(_stored.Start.Spec, volume));
+
+    // Never fall back to the machine's network.
+    private PrivateNetwork FindNetwork() =>
+        _site.Networks.Find(SidecarRules.NetworkOf(_stored.Start.Spec)) ?? throw new IOException("The instance's private network is gone.");
 
     // On the thread that starts the process. Null on the machine's network.
     private PrivateNetwork? JoinNetwork()
     {
         if (!_stored.Start.Spec.PrivateNetwork)
             return null;
-        // Never fall back to the machine's network.
-        var network = _site.Networks.Find(_stored.Start.Spec.Id) ?? throw new IOException("The instance's private network is gone.");
+        var network = FindNetwork();
         NetworkNamespace.Join(network.Handle);
         foreach (var (source, target) in NameFiles.Of(_folder).Where(file => _container is null && Path.Exists(file.Target)))
             MountView.Cover(source, target);
@@ -180,7 +183,9 @@ internal sealed class Sandbox
         return MountView.Enter(() =>
         {
             using var socketFolder = OpenSocketFolder();
-            MountView.Expose([.. needed, .. _stored.Start.Spec.Volumes.Select(PathOf), _socketFolder]);
+            MountView.Expose([.. needed, .. SidecarRules.AllVolumesOf(_stored.Start.Spec).Select(PathOf), _socketFolder]);
+            if (_stored.Start.Spec.Beside is not null)
+                SharedVolumes.Mount(_stored, Owner, PathOf);
             if (socketFolder is not null)
                 MountView.Attach(socketFolder, _socketFolder);
             if (_container is null)

@@ -32,6 +32,19 @@ internal static class SpecRules
             ?? ContainerRules.FindProblem(spec);
     }
 
+    /// <summary>A copy without anything that may hold a secret.</summary>
+    public static InstanceSpec Summarize(InstanceSpec spec)
+    {
+        var summary = spec.Clone();
+        summary.Command.Clear();
+        summary.Environment.Clear();
+        summary.Files.Clear();
+        summary.Folders.Clear();
+        summary.Layers.Clear();
+        summary.Check?.Command.Clear();
+        return summary;
+    }
+
     private static bool IsInner(string path) => !path.Contains('\0') && path.Split('/').All(part => part is not ("" or "." or ".."));
 
     private static string? FindResourceProblem(InstanceSpec spec)
@@ -45,7 +58,7 @@ internal static class SpecRules
         if (spec.Volumes.Select(volume => VolumeId.Of(spec, volume)).Distinct().Count(id => VolumeId.TryParse(id.ToString(), out var read) && read == id) < spec.Volumes.Count)
             return "Each volume needs a name of its own, of letters, digits, '-' and '_'.";
         // For a process, a mount at a chosen path could replace a program that the launcher runs as root.
-        if (spec.Volumes.Any(volume => volume.Path.Length > 0 && !IsInContainer(volume.Path))
+        if (SidecarRules.AllVolumesOf(spec).Any(volume => volume.Path.Length > 0 && !IsInContainer(volume.Path))
             || InstanceFiles.PathsOf(spec).Any(path => !IsInner(path) && !IsInContainer(path)))
             return "The path of a volume or a file leads outside the instance. Only a container has absolute paths, and none may contain '..'.";
         return FindFolderProblem(spec);

@@ -18,7 +18,14 @@ internal static unsafe class UserNamespace
     /// <summary>Returns a new network namespace that belongs to a new user namespace, so that capabilities in that one apply to it.</summary>
     public static SafeFileHandle CreateWithNetwork(uint firstUser, uint sharedGroup) => Create(firstUser, sharedGroup, "net");
 
-    private static SafeFileHandle Create(uint firstUser, uint sharedGroup, string kind)
+    /// <summary>A namespace for a mount on which so many uids and gids of the disk appear as others.</summary>
+    public static SafeFileHandle CreateForMount(uint userOnDisk, uint user, uint groupOnDisk, uint group, uint count) =>
+        Create($"{userOnDisk} {user} {count}", $"{groupOnDisk} {group} {count}", "user");
+
+    private static SafeFileHandle Create(uint firstUser, uint sharedGroup, string kind) =>
+        Create($"0 {firstUser} {UserBlocks.Size}", $"0 {firstUser} {UserBlocks.Size}\n{SharedGroup} {sharedGroup} 1", kind);
+
+    private static SafeFileHandle Create(string userMap, string groupMap, string kind)
     {
         // A process with threads can't create one, so a child does. Its echo shows that it has.
         var (input, output) = (Libc.CreatePipe(), Libc.CreatePipe());
@@ -30,8 +37,8 @@ internal static unsafe class UserNamespace
             Libc.Write(inWriter, "."u8, 1);
             var answer = new byte[256];
             if (Encoding.UTF8.GetString(answer, 0, (int)Math.Max(0, Libc.Read(outReader, answer, answer.Length))) != "."
-                || !Cgroup.TryWrite($"/proc/{pid}/uid_map", $"0 {firstUser} {UserBlocks.Size}")
-                || !Cgroup.TryWrite($"/proc/{pid}/gid_map", $"0 {firstUser} {UserBlocks.Size}\n{SharedGroup} {sharedGroup} 1"))
+                || !Cgroup.TryWrite($"/proc/{pid}/uid_map", userMap)
+                || !Cgroup.TryWrite($"/proc/{pid}/gid_map", groupMap))
             {
                 throw new IOException("Can't create a user namespace. Check 'sysctl user.max_user_namespaces'.");
             }

@@ -1,4 +1,3 @@
-using System.Net;
 using Crux.Picket.Launching;
 
 namespace Crux.Picket.Networks;
@@ -13,13 +12,15 @@ internal static class NameFiles
         [(Path.Combine(folder.Root, "hosts"), Hosts), (Path.Combine(folder.Root, "resolv.conf"), Resolver)];
 
     /// <summary>Writes both from the machine's files of today. No process of the instance may be running.</summary>
-    public static void Write(InstanceFolder folder, InstanceSpec spec, IPAddress address)
+    public static void Write(InstanceFolder folder, InstanceSpec spec, PrivateNetwork network)
     {
         var hostName = spec.Image ? NetworkLayout.HostNameOf(spec) : System.Net.Dns.GetHostName();
         foreach (var (source, target) in Of(folder))
         {
             var machine = ReadLines(target);
-            var text = target == Hosts ? NetworkLayout.Hosts(spec, hostName, $"{address}", machine) : NetworkLayout.ResolverSettings(machine);
+            var text = target == Hosts
+                ? NetworkLayout.Hosts(network.Owner, hostName, $"{network.Address}", machine)
+                : NetworkLayout.ResolverSettings(machine);
             // A restart must not need disk space.
             if (!File.Exists(source) || File.ReadAllText(source) != text)
                 File.WriteAllText(source, text);

@@ -24,6 +24,7 @@ internal sealed class PrivateNetwork : IDisposable
     {
         Handle = handle;
         Address = address;
+        Owner = stored.Start.Spec;
         State = new() { Address = $"{address}", Namespace = NetworkNamespace.InodeOf(handle) };
         Published = PortMap.Published(stored.Start.Spec, stored.Ports);
         // Nodes on loopback share a machine, and each has only its own address.
@@ -33,6 +34,9 @@ internal sealed class PrivateNetwork : IDisposable
     public SafeFileHandle Handle { get; }
 
     public IPAddress Address { get; }
+
+    /// <summary>The instance for which it was made. Its sidecars are in it too.</summary>
+    public InstanceSpec Owner { get; }
 
     public NetworkState State { get; }
 

@@ -16,13 +16,15 @@ internal static class LauncherFeatures
     /// <summary>It knows a spec's <c>container</c> and <c>ulimits</c>.</summary>
     public const string ImageSettings = "image-settings";
 
+    public const string Sidecars = "sidecars";
+
     public static bool NeedsImageSettings(InstanceSpec spec) => spec.Container is not null || spec.Ulimits.Count > 0;
 
     /// <summary>What a launcher of this build can do with the rights of this process.</summary>
     /// <param name="isIsolating">Whether it gives instances their own uids and mounts.</param>
     public static List<string> Find(bool isIsolating)
     {
-        List<string> features = [Gateway, Folders, Terminals, ImageSettings];
+        List<string> features = [Gateway, Folders, Terminals, ImageSettings, Sidecars];
         if (isIsolating && NetworkTable.IsPossible)
             features.Add(PrivateNetwork);
         return features;
@@ -35,6 +37,8 @@ internal static class LauncherFeatures
             return "'network private' needs the program nft, and a launcher of release 0.3.0 that runs as root. See docs/networks.md.";
         if ((spec.Folders.Count > 0 || spec.Files.Any(file => file.HasMode)) && !features.Contains(Folders))
             return "'files' and 'mode' need a launcher of release 0.3.0. See docs/upgrading.md.";
+        if (spec.Beside is not null && !features.Contains(Sidecars))
+            return "'beside' needs a launcher of release 0.3.0. See docs/upgrading.md.";
         if (NeedsImageSettings(spec) && !features.Contains(ImageSettings))
             return "Its container settings or 'ulimit' need a launcher of release 0.3.0. Run 'systemctl restart fulcrum-launcher'.";
         return null;

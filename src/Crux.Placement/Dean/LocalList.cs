@@ -32,8 +32,9 @@ public sealed class LocalList
         var services = new List<ListedService>();
         foreach (var statement in list.Services)
         {
-            if (statement.Program.IsExclusive)
-                errors.Add(new(statement.Line, statement.Column, statement.Name.Length, "A node's own list can't have an exclusive service.", "Put it in a list for 'crux apply'."));
+            if (statement.Program is { IsExclusive: true } or { Beside: not null })
+                errors.Add(new(statement.Line, statement.Column, statement.Name.Length,
+                    "A node's own list can't have an exclusive service or a sidecar.", "Put it in a list for 'crux apply'."));
             else if (statement.Program is { IsJob: true } or { Volumes.Count: > 0 } or { Files.Count: > 0 } or { Folders.Count: > 0 })
                 errors.Add(new(statement.Line, statement.Column, statement.Name.Length,
                     "A node's own list can't have a job, a volume or a template, or copy a folder.", "Put it in a list for 'crux apply'."));

@@ -15,7 +15,7 @@ internal sealed class HordeAdmission(NodeContext node)
 
     /// <summary>The verdict holds only while <see cref="IntentKeys.ListsLock"/> is unchanged. Null if proctor has judged another revision than that of <paramref name="intent"/>.</summary>
     public Task<List<string>?> TryAdmitAsync(AppliedList list, IntentSnapshot intent, CancellationToken cancellationToken) =>
-        TryAdmitAsync(list.Body.Horde, intent.Bound(list), new() { List = list.Body }, intent, cancellationToken);
+        TryAdmitAsync(list.Body.Horde, intent.Bound(list), new() { List = list.Body }, intent.With(list), cancellationToken);
 
     /// <summary>The same for a service that goes back to <paramref name="previous"/>.</summary>
     public Task<List<string>?> TryAdmitRevertAsync(ListedService previous, IntentSnapshot intent, CancellationToken cancellationToken) =>

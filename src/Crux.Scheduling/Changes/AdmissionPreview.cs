@@ -23,7 +23,8 @@ internal static class AdmissionPreview
         var before = catalog.Services.Values.Where(it => it.Requested.Horde == horde).Select(it => it.HasRequest ? it.Requested : it.Effective ?? it.Requested).ToList();
         var judged = list is not null ? [.. intent.Bound(list)] : catalog.Services.GetValueOrDefault(revert)?.Previous is { } previous ? [previous] : before;
         var verdict = AdmissionRules.Judge(settings, DemandOf(before), DemandOf(judged.UnionBy(before.Where(service => service.List != list?.Name), service => service.Name)));
-        verdict.Violations.AddRange(judged.SelectMany(service => AdmissionChecks.Check(service, intent, catalog.Signatures)));
+        var after = list is null ? intent : intent.With(list);
+        verdict.Violations.AddRange(judged.SelectMany(service => AdmissionChecks.Check(service, after, catalog.Signatures)));
         return verdict;
 
         Resources DemandOf(IEnumerable<ListedService> services)

@@ -44,7 +44,8 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
 
     /// <summary>What instances hold, one for each index.</summary>
     public static IEnumerable<Reservation> ReservedBy(IEnumerable<PlacedInstance> instances) =>
-        instances.DistinctBy(instance => instance.Assignment.Index).Select(instance => new Reservation(instance.Node, instance.Reserved));
+        instances.DistinctBy(instance => instance.Assignment.Index)
+            .Select(instance => new Reservation(instance.Node, instance.Reserved) { Index = instance.Assignment.Index });
 
     public List<PlanNode> PlanNodes() =>
         [.. Book.Nodes.Values.Select(node => node.ForPlanner(IsDraining(node.Id), Hordes.AttributesOf(node.Id)))];

@@ -72,7 +72,9 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
             _stops.Remove(id);
 
         var leaving = live.Values.Where(status => !wanted.ContainsKey(status.Id) && (Share is not null || LocalIds.Owns(status.Id))).ToList();
-        var stops = leaving.Where(status => status.Phase != InstancePhase.Stopping && _stops.TryAdd(status.Id, now + RetryDelay)).Select(status => status.Id).ToList();
+        // The launcher stops a sidecar by itself, once the connections of its main instance have ended.
+        var stops = leaving.Where(status => status.Beside.Length == 0 || wanted.ContainsKey(status.Beside) || !live.ContainsKey(status.Beside))
+            .Where(status => status.Phase != InstancePhase.Stopping && _stops.TryAdd(status.Id, now + RetryDelay)).Select(status => status.Id).ToList();
         var heldPorts = leaving.SelectMany(status => status.Ports.Values).ToHashSet();
         var starts = wanted.Values
             .Where(instance => !live.ContainsKey(instance.Spec.Id) && (!_starts.TryGetValue(instance.Spec.Id, out var attempt) || attempt.RetryAt <= now))
@@ -137,7 +139,19 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
 
     private static string PendingReason(InstanceSpec spec) => spec.Artifact.Length > 0 ? "fetching its files" : "";
 
-    private string? FindUnmet(WantedInstance instance) => instance.After
+    private string? FindUnmet(WantedInstance instance) =>
+        instance.Spec.Beside is { } beside ? FindUnmetOfSidecar(instance.Spec, beside) : FindUnmetAfter(instance);
+
+    private string? FindUnmetOfSidecar(InstanceSpec spec, BesideSpec beside)
+    {
+        if (!Statuses.Any(status => status.Id == beside.Id && status.Phase is not (InstancePhase.Stopping or InstancePhase.Stopped or InstancePhase.NoLease)))
+            return $"waits for {beside.Service}.{spec.Index} to start";
+        // Both would have the same ports.
+        var isReplacing = Live.Any(it => it.Beside == beside.Id && it.Id != spec.Id && ServiceNames.ApiOf(it.Instance) == ServiceNames.ApiOf(spec.Instance));
+        return isReplacing ? "waits for its old instance to exit" : null;
+    }
+
+    private string? FindUnmetAfter(WantedInstance instance) => instance.After
         .Where(it => Statuses.Count(status => status.Phase is InstancePhase.Serving or InstancePhase.Exited && ServiceNames.ApiOf(status.Instance) == it.Service) < it.Count)
         .Select(it => $"waits for {it.Count} of {it.Service} to serve").FirstOrDefault();
 

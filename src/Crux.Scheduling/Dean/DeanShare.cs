@@ -1,5 +1,6 @@
 using Crux.Intent.Hordes;
 using Crux.Intent.Lists;
+using Crux.Picket;
 
 namespace Crux.Scheduling.Dean;
 
@@ -47,7 +48,7 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
                     refused.Add((assignment, service is null ? reason : $"A node runs at most {MaxInstances} instances, numbered from 0."));
                     continue;
                 }
-                stored.Assignments.Add(new StoredAssignment { Assignment = assignment, Spec = service.SpecFor(assignment.Id, assignment.Index) });
+                stored.Assignments.Add(new StoredAssignment { Assignment = assignment, Spec = SpecOf(service, assignment) });
                 if (stored.Assignments[^1].Spec.Secrets.Count > 0)
                     KeepManifests(stored, service);
             }
@@ -70,6 +71,14 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
     public static string ManifestKeyOf(Assignment assignment, string owner) =>
         owner == assignment.Service ? assignment.Digest : $"{assignment.Digest}/{owner}";
 
+    // The launcher checks that the main instance belongs to the service that the signed statement names.
+    private static InstanceSpec SpecOf(ListedService service, Assignment assignment)
+    {
+        var spec = service.SpecFor(assignment.Id, assignment.Index);
+        spec.Beside?.Id = assignment.Beside;
+        return spec;
+    }
+
     private static void KeepManifests(StoredShare stored, ListedService service)
     {
         stored.Manifests[service.Digest] = Document.BytesOf(service.Sources.Manifest);
@@ -84,7 +93,7 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
         {
             if (Resolve(old.Assignment, offered, offer, signatures).Service is not { } service)
                 continue;
-            stored.Assignments[place] = new StoredAssignment { Assignment = old.Assignment, Spec = service.SpecFor(old.Spec.Id, old.Spec.Index) };
+            stored.Assignments[place] = new StoredAssignment { Assignment = old.Assignment, Spec = SpecOf(service, old.Assignment) };
             KeepManifests(stored, service);
         }
     }

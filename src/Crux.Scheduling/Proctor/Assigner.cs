@@ -34,16 +34,35 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
         }
         foreach (var (slot, version, stage) in step.Starts.Where(start => !onlyAdds || !facts.At(start.Slot.Index).Any()))
         {
-            book.Assign(slot.Node, NewAssignment(version, slot.Index, facts), TrafficOf(stage, step.Plan));
-            shares.MarkChanged(slot.Node);
+            var main = version.Statement.Program.Beside is null ? "" : facts.Pairs?.MainAt(slot);
+            if (main is not null)
+                Start(slot.Node, NewAssignment(version, slot.Index, main, facts), TrafficOf(stage, step.Plan));
         }
+        if (facts.Pairs is { } pairs && !onlyAdds)
+            Pair(pairs, facts);
     }
 
     private static Traffic? TrafficOf(TrafficStage stage, ServicePlan plan) => stage == TrafficStage.Active
         ? null
         : new() { Stage = (int)stage, Share = stage == TrafficStage.Trial ? 1.0 / (plan.Slots.Count + 1) : 0 };
 
-    private Assignment NewAssignment(ListedService service, int index, ServiceFacts facts)
+    private void Start(NodeId node, Assignment assignment, Traffic? traffic)
+    {
+        book.Assign(node, assignment, traffic);
+        shares.MarkChanged(node);
+    }
+
+    private void Pair(SidecarPairs pairs, ServiceFacts facts)
+    {
+        foreach (var orphan in pairs.Orphans)
+            Stop(orphan.Node, orphan.Assignment.Id);
+        var alone = pairs.Alone(book.InstancesOf(facts.Service.Name), facts.IsHeld)
+            .Where(main => facts.Unmet is null && !facts.Refusals.ContainsKey(main.Node));
+        foreach (var main in alone.ToList())
+            Start(main.Node, NewAssignment(facts.Service, main.Assignment.Index, main.Assignment.Id, facts), traffic: null);
+    }
+
+    private Assignment NewAssignment(ListedService service, int index, string main, ServiceFacts facts)
     {
         var program = service.Statement.Program;
         return new()
@@ -63,6 +82,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
             Volumes = { program.Volumes.Select(volume => volume.Name) },
             Run = service.IsJob ? facts.Intent.Jobs[service.Name].Runs[0].StartedUnixMs : 0,
             Follows = { service.Statement.On is null ? [] : service.Statement.PlacedAfter() },
+            Beside = main,
             StandIn = facts.Restraint == Restraint.NodesMissing,
         };
     }

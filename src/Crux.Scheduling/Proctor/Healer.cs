@@ -16,6 +16,7 @@ internal sealed class Healer
     /// <summary>Why the instances of a service never move to get away from a crash, as a clause; null if they may.</summary>
     public static string? FindTie(ListedService service) =>
         service.Statement.Program.Volumes.Count > 0 ? "its volume is on that node"
+        : service.Statement.Program.Beside is { } main ? $"it runs beside {main}"
         : service.Statement.On is not null ? "its statement runs one instance on each node"
         : null;
 

@@ -147,6 +147,8 @@ internal sealed class ServiceBoard
         _hasFreedRoom |= _lackingRoom.Count > 0 && FreesRoom(held, holds);
         if (ReadinessOf(before) != ReadinessOf(outcome) || !held.Select(it => it.Node).SequenceEqual(holds.Select(it => it.Node)))
             Queue.Touch(_dependents.Of(name));
+        // A sidecar follows each single instance, so any step may concern it.
+        Queue.Touch(_dependents.SidecarsOf(name));
     }
 
     private void Record(ServiceOutcome outcome, Situation situation)

@@ -33,6 +33,10 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
                 assigner.Stop(record.Node, record.Id);
         }
         var instances = situation.Book.InstancesOf(name);
+        var pairs = versions?.Effective?.Statement.Program.Beside is { } main
+            ? new SidecarPairs(main, instances, situation.Book.InstancesOf(main), table.ReservedBy(main))
+            : null;
+        instances = pairs?.Reconciled ?? instances;
         var volumes = situation.VolumesOf(name);
         var health = situation.Health[name] = _healer.Look(name, versions, instances, situation);
         var outcome = versions?.Effective is { } service
@@ -62,6 +66,7 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
                 Live = [.. records.Select(record => record.Assignment ?? (record.HasExited ? null : record.Origin)).OfType<Assignment>()],
                 Leaving = records.Where(record => record.IsLeaving).ToLookup(record => record.Report!.Status.Index, record => record.Node),
                 Volumes = volumes,
+                Pairs = pairs,
                 Health = health,
                 FindUser = node => StopSequence.FindUser(service, situation.Book.Nodes[node], situation.Catalog),
                 Refusals = situation.Refusals.Active(name, situation.Now).ToDictionary(),

@@ -154,6 +154,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         || (old.IsUp && !facts.NeedsRestart(old) && facts.IsCurrent(old) && !facts.IsDraining(old.Node));
 
     private bool Conflicts(PlacedInstance old, Slot replacement) => old.Assignment.Exclusive || Plan.Service.Program.IsExclusive || (old.Assignment.Volumes.Count > 0 && Plan.Service.Program.Volumes.Count > 0)
+        || (old.Assignment.Beside.Length > 0 && old.Assignment.Beside == facts.Pairs?.MainAt(replacement))
         || (old.Node == replacement.Node && Plan.Service.Program.FixedPorts.Any(old.Assignment.FixedPorts.Contains));
 
     // In a rollout, callers are moved away first.

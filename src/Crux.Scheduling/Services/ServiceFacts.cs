@@ -51,6 +51,9 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
     /// <summary>Null for a service without an envoy.</summary>
     public EnvoyGate? Envoy { get; init; }
 
+    /// <summary>Null unless it is a sidecar.</summary>
+    public SidecarPairs? Pairs { get; init; }
+
     /// <summary>Whether a node has just refused the version before the effective one.</summary>
     public bool IsPreviousRefused { get; init; }
 
@@ -81,7 +84,7 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
         IsNew(instance) && !Intent.HasRestarted(Service.Name, instance.Assignment.Restart);
 
     /// <summary>What a new instance must wait for; null if nothing. It claims the instance's volumes.</summary>
-    public string? FindObstacle(Slot slot) => Unmet ?? (Refusals.TryGetValue(slot.Node, out var reason)
+    public string? FindObstacle(Slot slot) => Unmet ?? FindMissingMain(slot) ?? (Refusals.TryGetValue(slot.Node, out var reason)
         ? $"{Nodes[slot.Node].Inventory.Name}, which refused it: {reason}"
         : Volumes.Claim(slot, Service));
 
@@ -111,6 +114,9 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
 
     public RolloutFailure Blame(PlacedInstance instance, string problem) =>
         new($"{Service.Name}.{instance.Assignment.Index} on {Nodes[instance.Node].Inventory.Name} {problem.TrimEnd('.')}", instance.Assignment.Id, Nodes[instance.Node].Inventory.Name);
+
+    private string? FindMissingMain(Slot slot) =>
+        Pairs is null || Pairs.MainAt(slot) is not null ? null : $"{Plan.Service.Program.Beside}.{slot.Index} to be placed";
 
     private static Dictionary<int, PlacedInstance[]> GroupByIndex(IReadOnlyList<PlacedInstance> instances)
     {

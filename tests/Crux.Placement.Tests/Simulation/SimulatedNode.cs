@@ -197,7 +197,8 @@ internal sealed class SimulatedNode(int number)
         }
         Dean.Statuses = [.. _processes.Values.Select(it => it.Status.Clone())];
         var (starts, stops) = Dean.Step(now);
-        foreach (var status in stops.Select(id => _processes[id].Status))
+        var sidecars = _processes.Values.Select(it => it.Status).Where(it => stops.Contains(it.Beside) && it.Phase < InstancePhase.Stopping);
+        foreach (var status in sidecars.Union(stops.Select(id => _processes[id].Status)).ToList())
         {
             Stopping?.Invoke(status);
             status.Phase = InstancePhase.Stopping;
@@ -209,6 +210,8 @@ internal sealed class SimulatedNode(int number)
             var refusal = ProgramOf(spec) == "missing" || Lacks.Contains(spec.Command[0].Parts[0].Literal) ? "No such program." : Refusal;
             if (refusal.Length == 0)
                 _processes[spec.Id] = (spec, new InstanceStatus { Id = spec.Id, Instance = spec.Instance, Index = spec.Index, Ports = { spec.Ports.ToDictionary(port => port.Name, port => port.Number) } }, Instant.Zero);
+            if (refusal.Length == 0)
+                _processes[spec.Id].Status.Beside = spec.Beside?.Id ?? "";
             Volumes.UnionWith(spec.Volumes.Where(_ => refusal.Length == 0).Select(volume => $"{ServiceNames.ApiOf(spec.Instance)}.{spec.Index}.{volume.Name}"));
             Dean.Started(spec.Id, refusal, now);
         }

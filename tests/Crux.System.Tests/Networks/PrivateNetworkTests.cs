@@ -96,6 +96,7 @@ public sealed class PrivateNetworkTests
         await UsePublishedPortsAsync(one, three);
         await StayOutAsync(flock, one, three);
         await UseLibraryAsync(flock, one, three);
+        await SidecarStory.RunAsync(flock, one);
         await SurviveFirewallsAsync(one, three);
         await ExplainUnfitNodeAsync(flock, one);
         await LeaveNothingAsync(flock, one, three);

@@ -1,0 +1,29 @@
+using Crux.Picket.Linux;
+using Crux.Picket.Protocol;
+
+namespace Crux.Picket.Launching;
+
+/// <summary>Mounts the volumes of a main instance for its sidecar, so that the files appear as the sidecar's own.</summary>
+internal static class SharedVolumes
+{
+    /// <summary>Covers each volume's path. Call it inside the sidecar's view, after those paths have been exposed.</summary>
+    /// <param name="owner">Whom the sidecar's processes start as.</param>
+    /// <exception cref="InstanceRefusedException">The file system can't map owners.</exception>
+    public static void Mount(StoredSpec sidecar, (uint User, uint Group) owner, Func<VolumeSpec, string> pathOf)
+    {
+        var spec = sidecar.Start.Spec;
+        foreach (var volume in spec.Beside.Volumes)
+        {
+            var path = pathOf(volume);
+            // Between containers each file keeps its number. A plain program has one uid, which stands for the directory's owner.
+            using var owners = spec.Image && sidecar.MainBlock != 0
+                ? UserNamespace.CreateForMount(sidecar.MainBlock, sidecar.User, sidecar.MainBlock, sidecar.User, UserBlocks.Size)
+                : UserNamespace.CreateForMount(Libc.OwnerOf(path), owner.User, Libc.OwnersOf(path).Group, owner.Group, count: 1);
+            using var source = Libc.Open(path, Libc.PathOnly);
+            using var tree = MountTree.Clone(source, volume.ReadOnly);
+            if (!MountTree.TryMapOwners(tree, owners))
+                throw new InstanceRefusedException($"{path} can't be shared. That needs Linux 5.19, and ext4, XFS or Btrfs.");
+            MountTree.Attach(tree, path);
+        }
+    }
+}
