@@ -23,6 +23,9 @@ public sealed record KhanList(IReadOnlyList<Service> Services, IReadOnlyList<Kha
     /// <summary>The text of each <c>let</c> statement with standard spacing, by the name of its set.</summary>
     public IReadOnlyDictionary<string, string> Sets { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Its <c>ingress</c> statement; null if it has none.</summary>
+    public IngressSettings? Ingress { get; init; }
+
     /// <summary>Parses and checks a list. Never throws for bad text.</summary>
     /// <param name="horde">If given, services get their full names, except after <c>uses</c> and in templates.</param>
     public static KhanList Read(string text, string horde = "")
@@ -31,13 +34,16 @@ public sealed record KhanList(IReadOnlyList<Service> Services, IReadOnlyList<Kha
             return new([], [new KhanError(1, 1, 1, $"The list is larger than {KhanText.MaxBytes / 1024} KiB.", "Split it into several lists.")]);
         var tokens = new TokenReader(Lexer.Split(KhanText.Normalize(text))) { Horde = horde };
         var names = new NamedSets();
-        var services = new StatementParser(tokens, names).ReadAll();
+        var statements = new StatementParser(tokens, names);
+        var services = statements.ReadAll();
         ListChecker.Check(services, names, tokens);
+        statements.Ingress.Check();
         return tokens.Errors.Count > 0
             ? new([], [.. tokens.Errors.OrderBy(error => error.Line).ThenBy(error => error.Column)])
             : new([.. services.Select(it => it.Service).OrderBy(service => service.Name, StringComparer.Ordinal)], [])
             {
                 Sets = names.Lines,
+                Ingress = statements.Ingress.Settings,
             };
     }
 }

@@ -40,16 +40,25 @@ public sealed class NodeFilter
     public static long? ParseSize(string text) => ValueParser.TryParseSize(text);
 
     /// <summary>Whether a node with exactly these attributes is in the set.</summary>
-    public bool Matches(IReadOnlyDictionary<string, string> attributes) => Matches(_set, attributes);
+    public bool Matches(IReadOnlyDictionary<string, string> attributes) => Matches(_set, attributes.GetValueOrDefault);
 
-    private static bool Matches(NodeSet set, IReadOnlyDictionary<string, string> attributes) => set switch
+    /// <param name="valueOf">The value of an attribute; null if the node lacks it.</param>
+    internal static bool Matches(NodeSet set, Func<string, string?> valueOf)
     {
-        NodeSet.Label label => attributes.ContainsKey(label.Key),
-        NodeSet.Comparison comparison => SetEvaluator.Holds(comparison, attributes.GetValueOrDefault(comparison.Key == "node" ? "name" : comparison.Key)),
-        NodeSet.Complement complement => !Matches(complement.Inner, attributes),
-        NodeSet.Union => set.Parts.Any(part => Matches(part, attributes)),
-        _ => set.Parts.All(part => Matches(part, attributes)),
-    };
+        // A few lines of 'let' can describe an exponentially large tree, so each named set is evaluated once.
+        Dictionary<string, bool>? named = null;
+        return Holds(set);
+
+        bool Holds(NodeSet part) => part switch
+        {
+            NodeSet.Label label => valueOf(label.Key) is not null,
+            NodeSet.Comparison comparison => SetEvaluator.Holds(comparison, valueOf(comparison.Key == "node" ? "name" : comparison.Key)),
+            NodeSet.Complement complement => !Holds(complement.Inner),
+            NodeSet.Union => part.Parts.Any(Holds),
+            NodeSet.Named { Name: var name } => (named ??= []).TryGetValue(name, out var known) ? known : named[name] = part.Parts.All(Holds),
+            _ => part.Parts.All(Holds),
+        };
+    }
 
     private static string? FindProblem(NodeSet set) => set switch
     {

@@ -52,7 +52,7 @@ internal sealed record ListFile(string Path, string Name, string Text)
         if (!NameRules.Holds(Name))
             throw new Failure(ExitCode.Usage, $"A list is named after its file, and '{Name}' can't be a name. Rename the file: use {NameRules.InWords}.");
         // More likely a truncated file than a wish to stop everything.
-        if (List.Services.Count == 0)
+        if (List is { Services.Count: 0, Ingress: null })
             throw new Failure(ExitCode.No, $"{Path} has no 'run' statement; nothing was changed. To stop all that the list runs, use 'crux delete {Name}'.");
         var body = new ListBody { Version = ListFormat.VersionFor(client.Node.Horde), Horde = client.Node.Horde, Name = Name, Source = Text, Templates = { Surroundings.Templates } };
         body.Folders.Add(Surroundings.Folders);

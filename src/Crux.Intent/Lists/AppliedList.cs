@@ -1,4 +1,5 @@
 using Crux.Khan;
+using Crux.Khan.Model;
 using Crux.Pastiche;
 using Crux.Store;
 
@@ -8,6 +9,15 @@ namespace Crux.Intent.Lists;
 /// <param name="Problem">Why this daemon can't read it, as a clause; null if it can. Then it has no services.</param>
 internal sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<ListedService> Services, string? Problem)
 {
+    // Most lists have none, and are not parsed as a whole.
+    private readonly Lazy<IngressSettings?> _ingress = new(() =>
+        Problem is null && Body.Horde.Length == 0 && Body.Source.Contains("ingress", StringComparison.OrdinalIgnoreCase)
+            ? KhanList.Read(Body.Source).Ingress
+            : null);
+
+    /// <summary>Its <c>ingress</c> statement; null if it has none.</summary>
+    public IngressSettings? Ingress => _ingress.Value;
+
     /// <summary>Null for the unsigned list of a preview.</summary>
     public Document? Document { get; init; }
 

@@ -89,6 +89,9 @@ internal sealed record IntentSnapshot
     /// </summary>
     public IEnumerable<ListedService> Services => Lists.Values.SelectMany(list => list.Services).DistinctBy(service => service.Name);
 
+    /// <summary>The list that has the flock's <c>ingress</c> statement; null if none has.</summary>
+    public AppliedList? IngressList => Lists.Values.FirstOrDefault(list => list.Ingress is not null);
+
     public static IntentSnapshot Of(InfoListing listing) => new IntentSnapshot().UpdatedTo(listing);
 
     /// <summary>Whether a key is part of the intent.</summary>

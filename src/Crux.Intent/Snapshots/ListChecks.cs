@@ -16,6 +16,8 @@ internal static class ListChecks
             return $"'{alone.Name}' runs beside '{alone.Statement.Program.Beside}', which is not in this list. Put both into one list.";
         if (intent.Services.FirstOrDefault(service => service.List != list.Name && names.Contains(service.Name)) is { } taken)
             return $"The list '{taken.List}' already runs '{taken.Name}'. Change it there, or remove it from there first; 'crux lists {taken.List}' shows that list.";
+        if (RouteClaims.FindConflict(intent, list) is { } claimed)
+            return claimed;
         var all = intent.With(list).Services.Where(service => service.Horde == list.Body.Horde).ToDictionary(service => service.Name);
         var statements = all.Values.Select(service => service.Statement).ToList();
         if (ServiceOrder.FindCycle(statements, service => all[service.Name].ReplacedAfter) is { } loop)
@@ -29,12 +31,16 @@ internal static class ListChecks
     public static IEnumerable<string> FindDanglingNames(this IntentSnapshot intent, string horde = "")
     {
         var known = intent.Services.Select(service => service.Name).ToHashSet();
-        return
+        var dangling =
             from service in intent.Services
             where service.Horde == horde
             from other in service.Statement.PlacedAfter().Union(service.Statement.After.Select(it => it.Service)).Union(service.Called).Append(service.Statement.Program.Envoy).OfType<string>()
             where !known.Contains(other) && !known.Contains(HordeNames.Qualify(horde, other))
             select $"'{service.Name}' of the list '{service.List}' depends on '{other}', which no list runs.";
+        var unserved = intent.Services.Where(service => service.Horde == horde && service.Statement.Program.Routes.Count > 0).Take(1)
+            .Where(_ => intent.IngressList is null)
+            .Select(service => $"'{service.Name}' has a route, and no node serves routes. Add a line such as 'ingress on all' to a list of the flock.");
+        return dangling.Concat(unserved);
     }
 
     /// <summary>One warning for each template that lists a service which has no address on its node.</summary>

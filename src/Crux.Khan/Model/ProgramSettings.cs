@@ -84,6 +84,9 @@ public sealed record ProgramSettings
     /// <summary>The signal for a changed file; 0 for none, and null to replace the instance.</summary>
     public int? ChangeSignal { get; init; }
 
+    /// <summary>The requests that the ingress sends to it.</summary>
+    public IReadOnlyList<RouteLine> Routes { get; init; } = [];
+
     /// <summary>Local ports that lead to other services.</summary>
     public IReadOnlyList<(string Service, NetAddress Address)> Uses { get; init; } = [];
 

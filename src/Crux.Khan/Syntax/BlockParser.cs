@@ -18,7 +18,7 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
     [
         "exec", "args", "image", "port", "check", "env", "volume", "file", "files", "on", "uses", "cpu", "memory", "disk", "restart", "retry", "stop",
         "exclusive", "update", "deadline", "watch", "follow", "envoy", "network", "drain",
-        "ulimit", .. ContainerParser.Settings,
+        "ulimit", "route", .. ContainerParser.Settings,
     ];
 
     private static readonly string[] CheckKinds = ["http", "tcp", "grpc", "exec"];
@@ -55,6 +55,7 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             tokens.Report(use, $"The block declares no volume {use.Quoted}.", $"Add a line: volume {use.Text}");
         _network.Check(_program, _values.PortUses);
         _container.Check(_program);
+        new RouteParser(tokens, _values).Check(_program);
         return _program;
     }
 
@@ -72,7 +73,7 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         if (setting == "restart" && tokens.TryTake("unhealthy"))
             setting = RestartUnhealthy;
         if (!_seen.Add(setting) && !ContainerParser.Repeatable.Contains(setting)
-            && setting is not ("port" or "env" or "volume" or "file" or "files" or "uses"))
+            && setting is not ("port" or "env" or "volume" or "file" or "files" or "uses" or "route"))
             throw new SyntaxException(word, $"The block already has '{setting}'.", "Remove one of the two lines.");
         _program = setting switch
         {
@@ -80,6 +81,7 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             "args" => WithArguments(word, _program),
             "port" => _network.Port(_program),
             "network" => _network.Network(_program),
+            "route" => new RouteParser(tokens, _values).Read(_program),
             "drain" => _network.Drain(_program),
             "ulimit" => new UlimitParser(tokens).Read(_program),
             _ when _container.Reads(setting) => _container.Read(word, _program),

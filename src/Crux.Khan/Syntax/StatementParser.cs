@@ -13,12 +13,19 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
     private readonly ValueParser _values = new(tokens);
     private readonly ExpressionParser _expressions = new(tokens, names);
 
+    public IngressParser Ingress => field ??= new(tokens, _expressions);
+
     /// <summary>The <c>run</c> statements whose first line could be read, each with the token of its name.</summary>
     public List<(Token Name, Service Service)> ReadAll()
     {
         var services = new List<(Token, Service)>();
         for (tokens.SkipLineEnds(); !tokens.IsDone; tokens.SkipLineEnds())
         {
+            if (tokens.Next.Is("ingress"))
+            {
+                Ingress.Read();
+                continue;
+            }
             var (start, first) = (tokens.Position, tokens.Next);
             Service? service = null;
             tokens.ReadLine(() => service = Statement());
@@ -45,7 +52,7 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
         if (Clauses.Any(tokens.Next.Is))
             throw new SyntaxException(tokens.Next, $"{tokens.Next.Quoted} can't start a line.", "Move it to the end of its 'run' line.");
         if (!tokens.TryTake("let"))
-            throw tokens.Unexpected("'run', 'once', 'every' or 'let'", RunExample, "run", "once", "every", "let");
+            throw tokens.Unexpected("'run', 'once', 'every' or 'let'", RunExample, "run", "once", "every", "let", "ingress");
         Let();
         return null;
     }

@@ -75,7 +75,21 @@ internal sealed class PlanPreview
         var names = _before.Keys.Union(_after.Keys).Union(unlisted).Where(name => ServiceNames.IsIn(Horde, name));
         foreach (var name in names.Order(StringComparer.Ordinal))
             AddChange(reply, name, plans.GetValueOrDefault(name), table, shrinking.Contains(name));
+        AddIngress(reply, table.Nodes);
         return reply;
+    }
+
+    private void AddIngress(PreviewReply reply, IReadOnlyList<PlanNode> nodes)
+    {
+        if (Horde.Length > 0)
+            return;
+        var (before, after) = (_situation.Intent.IngressList?.Ingress, _intent.IngressList?.Ingress);
+        if (!(before?.Lines ?? []).SequenceEqual(after?.Lines ?? []))
+            reply.Services.Add(new ServiceChange { Name = "ingress", Before = { before?.Lines ?? [] }, After = { after?.Lines ?? [] } });
+        if (after is not null && !nodes.Any(after.Includes))
+            reply.Warnings.Add($"No node is in the set of 'ingress on {after.On.Text}'. See 'crux members --attributes'.");
+        if (before is not null && after is null)
+            reply.Warnings.Add("Without the 'ingress' statement, no route is served.");
     }
 
     // Services with 'on nodes(x)' follow the instances of x that stop, so each round may find more of them.

@@ -56,7 +56,7 @@ internal sealed class ShareCodec
         return message;
     }
 
-    private static Duties Combine(Duties current, Duties versions) => new()
+    private static Duties Combine(Duties current, Duties versions) => new(current.HasIngress ? new() { Ingress = current.Ingress } : new())
     {
         Traffic = { current.Traffic },
         Watch = { current.Watch },

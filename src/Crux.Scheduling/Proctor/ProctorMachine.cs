@@ -162,7 +162,7 @@ internal sealed class ProctorMachine
         var situation = SituationAt(now);
         _services.Step(situation);
         var isActing = situation.Restraint != Restraint.Starting;
-        var shares = isActing ? _shares.Compose(situation, _services.Queue.Contains) : [];
+        var shares = isActing ? _shares.Compose(situation, _services.Table.Nodes, _services.Queue.Contains) : [];
         var transaction = isActing ? _writes.Next(situation, FindWrites(situation, ConcludeEnvoys(situation))) : null;
         Snapshot = SnapshotOf(situation, members);
         return new ProctorStep(Snapshot, shares, transaction);
@@ -281,6 +281,7 @@ internal sealed class ProctorMachine
             Hold = _holds.Describe(Intent, situation.Now, situation.NowUnixMs),
             Awaited = _holds.Expected.Awaited,
             StoreProblem = _writes.Problem,
+            IngressNodes = _shares.Ingress.Chosen,
             IsFirstProctor = Snapshot.IsFirstProctor || (Epoch == 1 && _book.Nodes.Count >= members),
         };
     }

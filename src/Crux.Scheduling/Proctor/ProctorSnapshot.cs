@@ -28,6 +28,9 @@ internal sealed record ProctorSnapshot(Situation Situation, ImmutableSortedDicti
     /// <summary>Whether every member has reported that it never obeyed a proctor, so that no lease can be inherited.</summary>
     public bool IsFirstProctor { get; init; }
 
+    /// <summary>See <see cref="Proctor.IngressNodes.Chosen"/>.</summary>
+    public IReadOnlySet<NodeId>? IngressNodes { get; init; }
+
     /// <summary>What <c>crux status</c> warns of on every node.</summary>
     public IEnumerable<string> Warnings
     {

@@ -1,5 +1,6 @@
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
+using Crux.Khan.Planning;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Envoys;
 using Crux.Scheduling.Holds;
@@ -26,6 +27,8 @@ internal sealed class ShareComposer(ulong epoch)
 
     /// <summary>When the shares are due that <see cref="Compose"/> has put off.</summary>
     public Instant Due { get; private set; } = Instant.Never;
+
+    public IngressNodes Ingress { get; } = new();
 
     /// <summary>Whether this proctor has ever sent the node a share.</summary>
     public bool HasSentTo(NodeId node) => _sent.ContainsKey(node);
@@ -69,8 +72,9 @@ internal sealed class ShareComposer(ulong epoch)
     public void ReviewAll(NodeBook book) => _connected.UnionWith(book.Nodes.Keys);
 
     /// <param name="isStale">Whether something has changed about a service since its last step.</param>
-    public List<(NodeId Node, Share Share)> Compose(Situation situation, Func<string, bool> isStale)
+    public List<(NodeId Node, Share Share)> Compose(Situation situation, IReadOnlyList<PlanNode> nodes, Func<string, bool> isStale)
     {
+        _toCompare.UnionWith(Ingress.Update(situation, nodes));
         if (_shadowing.Update(situation.Catalog))
             _toCompare.UnionWith(situation.Book.Nodes.Keys);
         var isPutOff = situation.Now < _nextShares;
@@ -132,6 +136,8 @@ internal sealed class ShareComposer(ulong epoch)
             Keep = { Checksums(versions.SelectMany(version => version.Checksums)) },
             Shadowing = { _shadowing.All },
         };
+        if (Ingress.Chosen is { } ingress)
+            duties.Ingress = ingress.Contains(node.Id);
         foreach (var service in services)
         {
             foreach (var (key, value) in situation.Intent.Envoys.GetValueOrDefault(service)?.Values ?? [])

@@ -106,9 +106,9 @@ internal sealed class RolloutTracker
         : instance.State == InstanceStates.Pending || instance.Report?.Status is { Phase: InstancePhase.Starting or InstancePhase.NoLease, Restarts: 0 };
 
     // What the new version may be to blame for.
-    private static RolloutFailure? FindFault(ServiceFacts facts, Reconciler step)
+    private RolloutFailure? FindFault(ServiceFacts facts, Reconciler step)
     {
-        if (facts.Instances.LastOrDefault(it => facts.IsNew(it) && it.State != InstanceStates.Unknown && (!it.IsReady || TrialJudge.Hangs(it))) is { } slow)
+        if (facts.Instances.LastOrDefault(it => facts.IsNew(it) && it.State != InstanceStates.Unknown && (!it.IsReady || _judge.Hangs(it))) is { } slow)
             return facts.Blame(slow, slow.IsReady ? "has not answered all of its first calls" : $"is {slow.State}{(slow.Report?.Status.Reason is { Length: > 0 } reason ? $": {reason}" : "")}");
         if (facts.Envoy is { IsAwaited: true })
             return null;

@@ -26,12 +26,14 @@ internal sealed class TrialJudge(Acknowledgements reeves)
     private static readonly TimeSpan MaxUnhealthy = TimeSpan.FromSeconds(3);
 
     private Dictionary<string, Observation> _observed = [];
+    private CallCounts? _calls;
     private double _oldErrorRate;
     private bool _mustStayUp;
 
     public RolloutFailure? Observe(ServiceFacts facts, Instant now)
     {
-        var old = facts.Instances.Where(it => it.Assignment.Digest == facts.Versions.Previous?.Digest).Select(it => it.Report?.Calls).OfType<CallReport>().ToList();
+        _calls = new CallCounts(facts);
+        var old = facts.Instances.Where(it => it.Assignment.Digest == facts.Versions.Previous?.Digest).Select(CallsOf).OfType<CallReport>().ToList();
         _oldErrorRate = Math.Max(_oldErrorRate, old.Sum(calls => (double)calls.Failed) / Math.Max(1, old.Sum(calls => (double)calls.Finished)));
         _mustStayUp |= facts.Instances.Any(it => !facts.IsNew(it) && it.IsServing) && (facts.Service.Artifact.SelfRegistering || facts.Plan.Service.Program is { Ports.Count: > 0 } or { Check: not null });
         var instances = facts.Instances.Where(facts.IsNew).DistinctBy(it => it.Assignment.Id).ToList();
@@ -44,11 +46,13 @@ internal sealed class TrialJudge(Acknowledgements reeves)
     {
         if (instance is null || _observed.GetValueOrDefault(instance.Assignment.Id).OnTrialSince is not { } since || Hangs(instance))
             return Instant.Never;
-        var wait = instance.Report?.Calls is not { } calls ? TimeSpan.Zero : IsErrorRateHigh(calls) ? ErrorWait : reeves.HasCallers && calls.Finished < EnoughCalls ? CallWait : TimeSpan.Zero;
+        var wait = CallsOf(instance) is not { } calls ? TimeSpan.Zero : IsErrorRateHigh(calls) ? ErrorWait : reeves.HasCallers && calls.Finished < EnoughCalls ? CallWait : TimeSpan.Zero;
         return Instant.Max(since + wait, since + (step.Hold ?? DefaultHold));
     }
 
-    public static bool Hangs(PlacedInstance instance) => instance.Report?.Calls is { Open: > 0 };
+    public bool Hangs(PlacedInstance instance) => CallsOf(instance) is { Open: > 0 };
+
+    private CallReport? CallsOf(PlacedInstance instance) => _calls is null ? instance.Report?.Calls : _calls.Of(instance);
 
     private bool IsErrorRateHigh(CallReport calls) => calls.Failed > calls.Finished * ((2 * _oldErrorRate) + ErrorMargin);
 
@@ -67,7 +71,8 @@ internal sealed class TrialJudge(Acknowledgements reeves)
         ({ Status: { Phase: InstancePhase.Failed } or { Phase: InstancePhase.Backoff, Restarts: > 0 } or { Restarts: > 1 } } report, _) => $"does not stay up: {report.Status.LastExit}",
         ({ Status.Phase: InstancePhase.Exited }, _) when _mustStayUp => "exited with 0, while the old version serves",
         ({ } report, { UnhealthyAt: not null } seen) when seen.Unhealthy >= MaxUnhealthy => $"is unhealthy: {report.Status.Reason}",
-        ({ Calls: { } calls }, var seen) when IsErrorRateHigh(calls) && (calls.Failed >= MinErrors || (calls.Failed >= calls.Finished && now >= seen.OnTrialSince + ErrorWait)) =>
+        (not null, var seen) when CallsOf(instance) is { } calls && IsErrorRateHigh(calls)
+            && (calls.Failed >= MinErrors || (calls.Failed >= calls.Finished && now >= seen.OnTrialSince + ErrorWait)) =>
             $"answered {calls.Failed} of {calls.Finished} calls with an error or too late",
         _ => null,
     };

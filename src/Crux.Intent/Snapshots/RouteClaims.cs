@@ -1,0 +1,59 @@
+using Crux.Intent.Lists;
+using Crux.Khan;
+using Crux.Khan.Model;
+
+namespace Crux.Intent.Snapshots;
+
+/// <summary>Which service has which route. A route belongs to one service, and a host name to one horde.</summary>
+internal sealed class RouteClaims
+{
+    private readonly Dictionary<(string Host, string Path), string> _routes = [];
+
+    // By host name, one service that has it; by wildcard, one service of each horde that has a name below it.
+    private readonly Dictionary<string, string> _hosts = [];
+    private readonly Dictionary<string, Dictionary<string, (string Host, string Service)>> _below = [];
+
+    /// <summary>Why a list's routes or its <c>ingress</c> statement can't be applied with the other lists; null if they can.</summary>
+    public static string? FindConflict(IntentSnapshot intent, AppliedList list)
+    {
+        if (list.Ingress is not null && intent.Lists.Values.FirstOrDefault(it => it.Name != list.Name && it.Ingress is not null) is { } other)
+            return $"The list '{other.Name}' already has an 'ingress' statement, and a flock has one. Change it there.";
+        var own = RoutesOf(list.Services).ToList();
+        if (own.Count == 0)
+            return null;
+        var claims = new RouteClaims();
+        foreach (var (service, route) in RoutesOf(intent.Services.Where(service => service.List != list.Name)))
+            claims.Add(service.Name, route);
+        return own.Select(it => FindMissingPort(it.Service, it.Route) ?? claims.Add(it.Service.Name, it.Route)).FirstOrDefault(it => it is not null);
+    }
+
+    /// <summary>Gives a route to a service. Returns why it can't have it, or null.</summary>
+    public string? Add(string service, RouteLine route)
+    {
+        if (_routes.TryGetValue((route.Host, route.Path), out var owner) && owner != service)
+            return $"The route {route.Host}{route.Path} belongs to {Describe(owner)}. Remove it there first.";
+        var horde = HordeNames.HordeOf(service);
+        var wildcard = HostNames.WildcardOf(route.Host);
+        var related = new[] { route.Host, wildcard }.OfType<string>().Where(_hosts.ContainsKey).Select(host => (Host: host, Service: _hosts[host]))
+            .Concat(_below.GetValueOrDefault(route.Host)?.Values.AsEnumerable() ?? []);
+        if (related.FirstOrDefault(it => HordeNames.HordeOf(it.Service) != horde) is ({ } host, { } other))
+            return $"The route {route.Text} is refused, because {Describe(other)} has {host}, and a host name belongs to one horde. Choose another.";
+
+        _routes[(route.Host, route.Path)] = service;
+        _hosts[route.Host] = service;
+        if (wildcard is not null)
+            (_below[wildcard] = _below.GetValueOrDefault(wildcard) ?? [])[horde] = (route.Host, service);
+        return null;
+    }
+
+    private static IEnumerable<(ListedService Service, RouteLine Route)> RoutesOf(IEnumerable<ListedService> services) =>
+        services.SelectMany(service => service.Statement.Program.Routes.Select(route => (service, route)));
+
+    private static string? FindMissingPort(ListedService service, RouteLine route) =>
+        service is { Statement.Program.Ports.Count: 0, Artifact.SelfRegistering: false }
+            ? $"The route {route.Text} of '{service.Name}' leads nowhere. Add a line 'port http = 80' with the program's port, and 'to http' to the route."
+            : null;
+
+    private static string Describe(string service) =>
+        HordeNames.HordeOf(service) is { Length: > 0 } horde ? $"'{HordeNames.LocalOf(service)}' of the horde '{horde}'" : $"'{service}'";
+}

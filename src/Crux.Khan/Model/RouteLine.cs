@@ -1,0 +1,12 @@
+namespace Crux.Khan.Model;
+
+/// <summary>One <c>route</c> line: which requests the ingress sends to a service.</summary>
+/// <param name="Host">As <see cref="HostNames.TryNormalize"/> gives it.</param>
+/// <param name="Path">A prefix of whole segments, without a final slash; empty for all paths.</param>
+/// <param name="IsPlain">Whether it is served without TLS.</param>
+/// <param name="Port">The name of a port; empty for the first, or for a service with the Crux library.</param>
+public sealed record RouteLine(string Host, string Path, bool IsPlain, string Port)
+{
+    /// <summary>The route as a list writes it.</summary>
+    public string Text => $"{(IsPlain ? "http://" : "")}{Host}{Path}";
+}
