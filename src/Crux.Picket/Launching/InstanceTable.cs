@@ -134,6 +134,18 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
         changed();
     }
 
+    /// <summary>No instance with the volumes of this api and index starts until the result is disposed.</summary>
+    public IDisposable LockVolumes(string owner) => _volumeOwners.Enter(owner);
+
+    /// <summary>Draws free uids for volumes that have no instance yet. <paramref name="store"/> must record them among the volumes.</summary>
+    public void WithVolumeUser(Action<uint> store)
+    {
+        var user = DrawUser(new InstanceSpec { Volumes = { new VolumeSpec() } });
+        store(user);
+        lock (_users)
+            _users.Remove(user);
+    }
+
     /// <summary>Releases the ports and the network of a stopped instance.</summary>
     public void Release(Instance instance)
     {

@@ -1,3 +1,4 @@
+using Crux.Picket.Disks;
 using Crux.Picket.Linux;
 using Crux.Picket.Networks;
 using Crux.Picket.Protocol;
@@ -51,6 +52,8 @@ public static class Launcher
             Background(() => site.Networks.Run(supervisor.Changed, ending.Token)),
             Background(() => site.Gateways.Run(supervisor.Changed, ending.Token)),
         ];
+        // Not waited for, because a count can take minutes.
+        Background(() => new VolumeMeter(site, supervisor.Changed).Run(stopping));
         var server = new LauncherServer(site, supervisor);
         server.Start();
         log($"The launcher serves {folder} and has adopted {supervisor.Table.All.Count(instance => instance.Tree is not null)} running instances.");

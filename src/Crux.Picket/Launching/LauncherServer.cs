@@ -181,6 +181,12 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
             case Request.CallOneofCase.RemoveVolume:
                 supervisor.Table.RemoveVolume(request.RemoveVolume);
                 break;
+            case Request.CallOneofCase.VolumeRun:
+                return new() { VolumeRunEnd = VolumeSession.Run(site, request.VolumeRun, stream) };
+            case Request.CallOneofCase.VolumeChange:
+                VolumeChanges.Make(request.VolumeChange, site, supervisor.Table);
+                supervisor.Changed();
+                break;
             case Request.CallOneofCase.Exec:
                 return new() { Exec = new() { ExitCode = ExecSession.Run(supervisor.Table.Find(request.Exec.Id), request.Exec, _execRoles, stream) } };
             case Request.CallOneofCase.Disk:

@@ -82,6 +82,7 @@ internal sealed class Supervisor : IDisposable
         HasGateway = _site.Gateways.IsWanted,
         Group = _site.Isolation.Group,
         Volumes = { _site.Volumes.All },
+        Incoming = { _site.Volumes.AllIncoming },
     };
 
     public void Dispose()

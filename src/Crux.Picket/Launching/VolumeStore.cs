@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Crux.Node.Security;
 using Crux.Picket.Linux;
 
@@ -9,14 +8,28 @@ namespace Crux.Picket.Launching;
 /// <remarks>Thread-safe, if the caller serializes the calls for one api and index.</remarks>
 internal sealed class VolumeStore(string root)
 {
-    private const string UserFile = ".uid-v1";
+    /// <summary>Followed by the seal's id. The file is empty, so that a full disk can take it.</summary>
+    private const string SealFile = ".sealed-v1-";
 
     private readonly Lock _gate = new();
     private readonly HashSet<VolumeId> _unconfirmed = [];
+    private readonly Dictionary<string, long> _sizes = [];
     private List<VolumeStatus>? _listed;
+    private List<IncomingCopy>? _incoming;
 
     // Its own, because the volumes may be on another file system.
     public Trash Trash { get; } = new(Path.Combine(root, ".trash"));
+
+    public IncomingStore Incoming => new(Path.Combine(root, ".incoming"), Trash);
+
+    public IReadOnlyList<IncomingCopy> AllIncoming
+    {
+        get
+        {
+            lock (_gate)
+                return _incoming ??= [.. Incoming.All];
+        }
+    }
 
     public IReadOnlyList<VolumeStatus> All
     {
@@ -27,24 +40,42 @@ internal sealed class VolumeStore(string root)
         }
     }
 
-    public IEnumerable<uint> Users => Owners.Select(UserOf).OfType<uint>();
+    public IEnumerable<uint> Users => Incoming.Users.Concat(Owners.Select(UserOf).OfType<uint>());
 
     private IEnumerable<string> Owners => new DirectoryInfo(root).GetDirectories().Select(folder => folder.Name).Where(name => VolumeId.TryParse($"{name}.any", out _));
 
     /// <summary>Null for a spec without volumes.</summary>
     public static string? OwnerOf(InstanceSpec spec) => spec.Volumes is [var first, ..] ? VolumeId.Of(spec, first).Owner : null;
 
+    /// <exception cref="InstanceRefusedException">They are not safe as file names.</exception>
+    public static void DemandNames(string owner, IEnumerable<string> names)
+    {
+        if (!names.Append("any").All(name => VolumeId.TryParse($"{owner}.{name}", out var id) && id.Owner == owner))
+            throw new InstanceRefusedException("That is not the name of a volume. See 'crux volume ls'.");
+    }
+
     public string PathOf(VolumeId id) => Path.Combine(root, id.Owner, id.Name);
 
-    public uint? UserOf(string owner) => Path.Combine(root, owner, UserFile) is var path && DurableFile.IsThere(path) && uint.TryParse(File.ReadAllText(path), CultureInfo.InvariantCulture, out var user) ? user : null;
+    public string FolderOf(string owner) => Path.Combine(root, owner);
+
+    public uint? UserOf(string owner) => VolumeUser.Read(FolderOf(owner));
+
+    /// <summary>0 if the volumes have none.</summary>
+    public ulong SealOf(string owner) => SealFilesOf(owner)
+        .Select(path => ulong.TryParse(Path.GetFileName(path)[SealFile.Length..], CultureInfo.InvariantCulture, out var id) ? id : 0)
+        .FirstOrDefault();
 
     /// <summary>Creates a volume on disk. Returns false if it exists.</summary>
     /// <param name="prepare">Sets the owner and the mode of the new directory.</param>
+    /// <exception cref="InstanceRefusedException">No instance may have the volume now.</exception>
     public bool Create(VolumeId id, uint user, Action<string> prepare)
     {
+        // Whatever the node believes, as after a reboot with an old share: what it wrote here would be lost.
+        if (SealOf(id.Owner) != 0)
+            throw new InstanceRefusedException($"The volume {id} is moving to another node, or has moved. See 'crux volume ls'.");
         var parent = Directory.CreateDirectory(Path.Combine(root, id.Owner), Modes.Searchable).FullName;
         if (UserOf(id.Owner) != user)
-            DurableFile.Replace(Path.Combine(parent, UserFile), Encoding.ASCII.GetBytes($"{user}\n"));
+            VolumeUser.Write(parent, user);
         if (DurableFile.IsThere(PathOf(id)))
             return false;
         var fresh = Directory.CreateDirectory(Path.Combine(parent, ".new"), Modes.Private).FullName;
@@ -79,11 +110,97 @@ internal sealed class VolumeStore(string root)
         lock (_gate)
         {
             Trash.Add(removed);
+            _sizes.Remove(id.ToString());
             Confirm(id);
         }
         Libc.Flush(Path.GetDirectoryName(removed)!);
     }
 
-    private IEnumerable<VolumeStatus> ListOf(string owner) =>
-        Directory.GetDirectories(Path.Combine(root, owner)).Select(path => new VolumeStatus { Id = $"{owner}.{Path.GetFileName(path)}", Path = path });
+    /// <summary>Call it only while no instance has the volumes.</summary>
+    public void Seal(string owner, ulong id)
+    {
+        var path = Path.Combine(FolderOf(owner), $"{SealFile}{id}");
+        File.WriteAllBytes(path, []);
+        foreach (var earlier in SealFilesOf(owner).Where(other => other != path))
+            File.Delete(earlier);
+        Libc.Flush(FolderOf(owner));
+    }
+
+    public void Unseal(string owner, ulong id)
+    {
+        if (SealOf(owner) != id)
+            return;
+        File.Delete(Path.Combine(FolderOf(owner), $"{SealFile}{id}"));
+        Libc.Flush(FolderOf(owner));
+    }
+
+    public void Expire(string owner, ulong id)
+    {
+        if (SealOf(owner) == id)
+            RemoveAll(owner);
+    }
+
+    /// <exception cref="InstanceRefusedException">The copy is not complete, or volumes without a seal are in its way.</exception>
+    public void Activate(string owner, ulong id)
+    {
+        if (!Incoming.Has(owner, id))
+            return;
+        if (!Incoming.IsComplete(owner, id))
+            throw new InstanceRefusedException($"The incoming copy of {owner} is not complete.");
+        if (Directory.Exists(FolderOf(owner)) && SealOf(owner) == 0 && ListOf(owner).Any())
+            throw new InstanceRefusedException($"This node has other volumes of {owner}. Delete them with 'crux volume rm'.");
+        lock (_gate)
+        {
+            RemoveAll(owner);
+            Incoming.MoveTo(owner, id, FolderOf(owner));
+            Refresh();
+        }
+    }
+
+    public void NoteSize(string id, long bytes)
+    {
+        lock (_gate)
+        {
+            _sizes[id] = bytes;
+            _listed = _listed?.ConvertAll(volume => volume.Id == id ? new VolumeStatus(volume) { Bytes = bytes } : volume);
+        }
+    }
+
+    /// <summary>Has the lists read from disk again.</summary>
+    public void Refresh()
+    {
+        lock (_gate)
+        {
+            _listed = null;
+            _incoming = null;
+        }
+    }
+
+    private string[] SealFilesOf(string owner) => Directory.Exists(FolderOf(owner)) ? Directory.GetFiles(FolderOf(owner), $"{SealFile}*") : [];
+
+    private void RemoveAll(string owner)
+    {
+        lock (_gate)
+        {
+            Trash.Add(FolderOf(owner));
+            foreach (var id in _sizes.Keys.Where(id => id.StartsWith($"{owner}.", StringComparison.Ordinal)).ToList())
+                _sizes.Remove(id);
+        }
+        Libc.Flush(root);
+    }
+
+    private IEnumerable<VolumeStatus> ListOf(string owner)
+    {
+        var seal = SealOf(owner);
+        foreach (var path in Directory.GetDirectories(FolderOf(owner)))
+        {
+            var volume = new VolumeStatus { Id = $"{owner}.{Path.GetFileName(path)}", Path = path, Seal = seal };
+            lock (_gate)
+            {
+                if (_sizes.TryGetValue(volume.Id, out var bytes))
+                    volume.Bytes = bytes;
+            }
+            yield return volume;
+        }
+    }
 }

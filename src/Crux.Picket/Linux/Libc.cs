@@ -85,6 +85,14 @@ internal static unsafe partial class Libc
         return (new(ends[0], ownsHandle: true), new(ends[1], ownsHandle: true));
     }
 
+    public static (SafeFileHandle First, SafeFileHandle Second) CreateSocketPair()
+    {
+        const int Unix = 1, Stream = 1;
+        var ends = stackalloc int[2];
+        Demand(SocketPair(Unix, Stream | CloseOnExec, 0, ends), "create a pair of sockets");
+        return (new(ends[0], ownsHandle: true), new(ends[1], ownsHandle: true));
+    }
+
     /// <summary>Puts a directory's entries on disk, or all of its file system.</summary>
     public static void Flush(string directory, bool wholeFileSystem = false)
     {
@@ -163,6 +171,12 @@ internal static unsafe partial class Libc
     [LibraryImport(Library, EntryPoint = "mount", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Mount(string? source, string target, string? type, nuint flags, string? data);
 
+    [LibraryImport(Library, EntryPoint = "pivot_root", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int PivotRoot(string root, string placeOfOld);
+
+    [LibraryImport(Library, EntryPoint = "chdir", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int ChangeDirectory(string path);
+
     [LibraryImport(Library, EntryPoint = "mkfifo", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int MakeFifo(string path, uint mode);
 
@@ -183,6 +197,9 @@ internal static unsafe partial class Libc
 
     [LibraryImport(Library, EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int OpenFile(string path, int flags, uint mode);
+
+    [LibraryImport(Library, EntryPoint = "socketpair", SetLastError = true)]
+    private static partial int SocketPair(int family, int type, int protocol, int* ends);
 
     [LibraryImport(Library, EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Statx(int directory, string path, int flags, uint mask, uint* status);

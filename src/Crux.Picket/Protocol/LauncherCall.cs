@@ -59,6 +59,19 @@ internal sealed class LauncherCall(NetworkStream stream) : IAsyncDisposable
         }
     }
 
+    /// <summary>The one socket that follows a reply with "descriptors".</summary>
+    public SafeSocketHandle ReceiveDescriptor()
+    {
+        try
+        {
+            return Descriptors.Receive(stream.Socket).Single();
+        }
+        catch (IOException problem)
+        {
+            throw new InstanceRefusedException("The launcher closed the connection. Try again.", problem);
+        }
+    }
+
     /// <summary>Makes the call fail once <paramref name="token"/> is cancelled, as if the launcher had closed the connection.</summary>
     public LauncherCall EndWith(CancellationToken token)
     {

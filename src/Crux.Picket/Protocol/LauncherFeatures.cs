@@ -18,13 +18,16 @@ internal static class LauncherFeatures
 
     public const string Sidecars = "sidecars";
 
+    /// <summary>It knows <see cref="VolumeRun"/> and <see cref="VolumeChange"/>.</summary>
+    public const string VolumeRuns = "volume-runs";
+
     public static bool NeedsImageSettings(InstanceSpec spec) => spec.Container is not null || spec.Ulimits.Count > 0;
 
     /// <summary>What a launcher of this build can do with the rights of this process.</summary>
     /// <param name="isIsolating">Whether it gives instances their own uids and mounts.</param>
     public static List<string> Find(bool isIsolating)
     {
-        List<string> features = [Gateway, Folders, Terminals, ImageSettings, Sidecars];
+        List<string> features = [Gateway, Folders, Terminals, ImageSettings, Sidecars, VolumeRuns];
         if (isIsolating && NetworkTable.IsPossible)
             features.Add(PrivateNetwork);
         return features;

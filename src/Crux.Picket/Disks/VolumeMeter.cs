@@ -1,0 +1,55 @@
+using Crux.Picket.Launching;
+using Crux.Picket.Linux;
+
+namespace Crux.Picket.Disks;
+
+/// <summary>Keeps the sizes of a launcher's volumes up to date.</summary>
+internal sealed class VolumeMeter(LauncherSite site, Action changed)
+{
+    /// <summary>Counting files takes at most one part in so many of the time.</summary>
+    private const int CountShare = 100;
+
+    private const long PeriodMs = 15_000;
+
+    /// <summary>A smaller change is not reported, because each one travels to the leader.</summary>
+    private const double Tolerance = 0.01;
+
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1);
+
+    private HashSet<string> _counted = [];
+    private long _dueMs;
+
+    public void Run(CancellationToken stopping)
+    {
+        while (!stopping.WaitHandle.WaitOne(LookPeriod))
+        {
+            try
+            {
+                Count();
+            }
+            catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+            {
+                // The sizes stay as they are until the next count.
+            }
+        }
+    }
+
+    private void Count()
+    {
+        var all = site.Volumes.All;
+        var began = Libc.BootMs;
+        var isDue = began >= _dueMs;
+        var volumes = all.Where(volume => isDue || !_counted.Contains(volume.Id)).ToList();
+        _counted = [.. all.Select(volume => volume.Id)];
+        if (volumes.Count == 0)
+            return;
+        _dueMs = isDue ? began + PeriodMs : _dueMs;
+        var sizes = TreeSizes.Of(volumes.Select(volume => volume.Path), LauncherSite.VolumesIn(site.Folder));
+        _dueMs = Math.Max(_dueMs, began + ((Libc.BootMs - began) * CountShare));
+        var news = volumes.FindAll(it =>
+            sizes.TryGetValue(it.Path, out var bytes) && (!it.HasBytes || Math.Abs(bytes - it.Bytes) > Tolerance * it.Bytes));
+        news.ForEach(volume => site.Volumes.NoteSize(volume.Id, sizes[volume.Path]));
+        if (news.Count > 0)
+            changed();
+    }
+}

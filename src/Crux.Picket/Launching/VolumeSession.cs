@@ -1,0 +1,85 @@
+using System.Net.Sockets;
+using System.Text;
+using Crux.Picket.Linux;
+using Crux.Picket.Protocol;
+using Microsoft.Win32.SafeHandles;
+
+namespace Crux.Picket.Launching;
+
+/// <summary>
+/// Runs one <see cref="VolumeRun"/>. The caller gets a socket that is the program's input and output, so the launcher copies no data.
+/// The program is killed if the caller goes away.
+/// </summary>
+internal static class VolumeSession
+{
+    /// <summary>Of standard error, so much of the start and so much of the end are kept.</summary>
+    private const int KeptBytes = 2 << 10;
+
+    /// <summary>Reads after the exit. They empty the pipe.</summary>
+    private const int MaxLastReads = 32;
+
+    /// <exception cref="InstanceRefusedException">It can't be started.</exception>
+    public static VolumeRunEnd Run(LauncherSite site, VolumeRun run, NetworkStream caller)
+    {
+        var (sandbox, lockPath) = Resolve(site, run);
+        var sockets = Libc.CreateSocketPair();
+        var errors = Libc.CreatePipe();
+        using SafeFileHandle inside = sockets.First, outside = sockets.Second, reader = errors.Reader, writer = errors.Writer;
+        using var process = ProcessHandle.OfChild(sandbox.Start(run, lockPath, new(inside, writer, inside)));
+        var messages = new List<byte>();
+        var exitCode = ExecSession.Finish(process, () =>
+        {
+            // Each end must see it when the other closes.
+            inside.Dispose();
+            caller.Write(Wire.Frame(new Reply { Descriptors = true }));
+            Descriptors.Send(caller.Socket, outside);
+            outside.Dispose();
+            Follow(process, reader, caller.Socket, messages);
+        });
+        return new VolumeRunEnd { ExitCode = exitCode, Messages = Encoding.UTF8.GetString([.. messages]).Trim() };
+    }
+
+    private static (VolumeSandbox Sandbox, string? LockPath) Resolve(LauncherSite site, VolumeRun run)
+    {
+        VolumeStore.DemandNames(run.Owner, run.Names);
+        var hasPlainVariables = run.Environment.Keys.All(name => name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_'));
+        var hasNul = run.Command.Concat(run.Environment.Values).Any(text => text.Contains('\0'));
+        if (run.Command is not [{ Length: > 0 } program, ..] || program.Contains('=') || hasNul || !hasPlainVariables)
+            throw new InstanceRefusedException("The command or its environment is not valid.");
+        if (run.Seal != 0 && site.Volumes.SealOf(run.Owner) != run.Seal)
+            throw new InstanceRefusedException($"The volumes of {run.Owner} may be in use.");
+
+        var incoming = site.Volumes.Incoming;
+        var folder = run.Incoming == 0 ? site.Volumes.FolderOf(run.Owner) : incoming.FolderOf(run.Owner, run.Incoming);
+        if (run.Names.Count == 0 || !run.Names.All(name => Directory.Exists(Path.Combine(folder, name)))
+            || VolumeUser.Read(folder) is not { } user)
+            throw new InstanceRefusedException($"A volume of {run.Owner} is missing on this node. See 'crux volume ls'.");
+        return (new VolumeSandbox(site, folder, user), run.Incoming == 0 ? null : incoming.OpenForWriting(run.Owner, run.Incoming));
+    }
+
+    // The caller sends nothing more, so a readable socket means that it has gone.
+    private static void Follow(ProcessHandle process, SafeFileHandle errors, Socket caller, List<byte> messages)
+    {
+        var buffer = new byte[KeptBytes];
+        var socket = caller.SafeHandle.Number();
+        while (!process.WaitForExit(TimeSpan.Zero))
+        {
+            if (Poller.Wait([process.Handle.Number(), errors.Number(), socket], TimeSpan.MaxValue).Contains(socket))
+                return;
+            TryRead();
+        }
+        for (var reads = 0; reads < MaxLastReads && TryRead(); reads++)
+        {
+        }
+
+        bool TryRead()
+        {
+            if (Poller.Wait([errors.Number()], TimeSpan.Zero).Count == 0)
+                return false;
+            messages.AddRange(buffer.AsSpan(0, (int)Math.Max(0, Libc.Read(errors, buffer, buffer.Length))));
+            if (messages.Count > 2 * KeptBytes)
+                messages.RemoveRange(KeptBytes, messages.Count - (2 * KeptBytes));
+            return true;
+        }
+    }
+}

@@ -1,0 +1,56 @@
+using System.Net.Sockets;
+using Crux.Node.Systems;
+using Crux.Picket.Linux;
+using Crux.Picket.Protocol;
+
+namespace Crux.Picket.Volumes;
+
+/// <summary>The node's way to the content of its volumes, which only the launcher may read.</summary>
+/// <remarks>Thread-safe.</remarks>
+public sealed class VolumeAccess(PicketSystem picket)
+{
+    private const string OldLauncher = "Its launcher is of an earlier release. Run 'systemctl restart fulcrum-launcher' there.";
+
+    /// <summary>The copies that are no volumes yet.</summary>
+    public IReadOnlyList<IncomingCopy> Incoming => picket.Last.Incoming;
+
+    /// <summary>Whether volumes have uids of their own. If not, all their files belong to the launcher's user.</summary>
+    public bool HasOwners => picket.Last.Group != 0;
+
+    /// <summary>Null for a node whose picket starts no processes.</summary>
+    public static VolumeAccess? Of(NodeContext node) => node.Get<IPicket>() is PicketSystem picket ? new(picket) : null;
+
+    /// <summary>Why this node can't run a program on volumes, in sentences; null if it can.</summary>
+    /// <param name="program">Its name, which is also that of its Debian package.</param>
+    public string? FindObstacle(string program) =>
+        picket.Last.Revision > 0 && !picket.Last.Features.Contains(LauncherFeatures.VolumeRuns) ? OldLauncher
+        : Spawner.FindTool(program) is null ? $"It has no {program}. Run 'apt-get install {program}' there."
+        : null;
+
+    /// <summary>Starts a confined program.</summary>
+    /// <exception cref="InstanceRefusedException">The launcher refuses, or can't be reached.</exception>
+    public async Task<VolumeProcess> StartAsync(VolumeRun run, CancellationToken cancellationToken)
+    {
+        picket.Link.Demand();
+        var call = await picket.Link.OpenAsync(new Request { VolumeRun = run }, cancellationToken);
+        try
+        {
+            await call.ReceiveAsync(cancellationToken);
+            return new VolumeProcess(call, new Socket(call.ReceiveDescriptor()));
+        }
+        catch
+        {
+            await call.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Returns when <see cref="Incoming"/> and picket's list of volumes show the change.</summary>
+    /// <exception cref="InstanceRefusedException">The launcher refuses, or can't be reached.</exception>
+    public async Task ChangeAsync(VolumeChange change, CancellationToken cancellationToken)
+    {
+        picket.Link.Demand();
+        var reply = await picket.Link.AskAsync(new Request { VolumeChange = change }, cancellationToken);
+        await picket.Link.WhenAsync(reply.Revision, cancellationToken);
+    }
+}
