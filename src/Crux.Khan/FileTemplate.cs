@@ -10,6 +10,13 @@ public sealed record FileTemplate(TemplateText Text, IReadOnlyList<string> Servi
 {
     private const string Escape = "Write $${ for a literal ${.";
 
+    /// <summary>The content of a line.</summary>
+    /// <param name="source">The text of the file that the line names, if it names one.</param>
+    public static FileTemplate Of(FileLine line, string source, Service owner) =>
+        line.Text is not null ? new(line.Text, [], [])
+        : line.IsVerbatim ? new(new([(source, false)]), [], [])
+        : Read(source, owner);
+
     /// <summary>Parses a template for one statement. Never throws for bad text.</summary>
     public static FileTemplate Read(string text, Service owner)
     {

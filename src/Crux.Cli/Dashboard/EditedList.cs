@@ -34,7 +34,7 @@ internal static class EditedList
         {
             var image = service.Program.Image ?? "";
             var hasFolders = service.Program.Folders.All(folder => applied.Folders.ContainsKey(folder.Source));
-            if (!hasFolders || service.Program.Files.Any(file => !applied.Templates.ContainsKey(file.Source)) || (image.Length > 0 && !images.Contains(image)))
+            if (!hasFolders || !service.Program.TemplateSources.All(applied.Templates.ContainsKey) || (image.Length > 0 && !images.Contains(image)))
                 errors.Add(ListSurroundings.ErrorAt(service, "The dashboard knows only the folders, templates and images of the applied list.", "Download the list, and run 'crux plan'."));
             else if (image.Length > 0)
                 body.Artifacts.Add(new ListArtifact(images[image].First()) { Instance = InstanceOf(service) });

@@ -16,8 +16,8 @@ internal sealed class ListSurroundings
     {
         foreach (var service in list.Services.OrderBy(service => service.Line))
         {
-            foreach (var source in service.Program.Files.Select(file => file.Source).Distinct())
-                Read(service, Path.GetDirectoryName(listPath) ?? "", source);
+            foreach (var file in service.Program.Files.Where(file => file.Text is null).DistinctBy(file => (file.Source, file.IsVerbatim)))
+                Read(service, Path.GetDirectoryName(listPath) ?? "", file);
             if (service.Program.Folders.Count > 0)
                 ReadFolders(service, Path.GetDirectoryName(listPath) ?? "");
             if (service.Schedule is { Zone: var zone } && !TimeZoneInfo.TryFindSystemTimeZoneById(zone, out _))
@@ -64,14 +64,15 @@ internal sealed class ListSurroundings
         }
     }
 
-    private void Read(Service service, string folder, string source)
+    private void Read(Service service, string folder, FileLine file)
     {
+        var source = file.Source;
         var path = Path.Join(folder, source);
         if (HasLink(folder, source))
             _errors.Add(ErrorAt(service, $"The template {path} is behind a symbolic link.", "Copy it into the list's folder."));
         else if (!KhanFile.TryRead(path, out var text, out var problem, kind: "template"))
             _errors.Add(ErrorAt(service, problem, "After 'from', write the path of a text file, relative to the list."));
         else
-            _errors.AddRange(FileTemplate.Read(Templates[source] = text, service).Errors.Select(error => error with { Template = (path, text) }));
+            _errors.AddRange(FileTemplate.Of(file, Templates[source] = text, service).Errors.Select(error => error with { Template = (path, text) }));
     }
 }

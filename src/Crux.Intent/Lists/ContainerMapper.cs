@@ -37,12 +37,13 @@ internal static class ContainerMapper
             {
                 true => ImageCheckUse.Required,
                 // An image's check is meant for its server, not for a job or a sidecar that borrows the image.
-                null when isPrivate && program is { Check: null, IsJob: false, Beside: null } => ImageCheckUse.IfAny,
+                null when program is { Network.IsPrivate: true, Check: null, IsJob: false } => ImageCheckUse.IfAny,
                 _ => ImageCheckUse.Never,
             },
             CheckPeriodMs = (int)settings.CheckPeriod.TotalMilliseconds,
             Mounts = { settings.Mounts.Select(it => new MountSpec { Source = it.Source, Target = it.Target, ReadOnly = it.IsReadOnly }) },
             Devices = { settings.Devices.Select(it => new MountSpec { Source = it.Source, Target = it.Target }) },
+            FilledVolumes = { settings.FilledVolumes },
             Capabilities = { settings.Capabilities.Order(StringComparer.Ordinal) },
         };
     }

@@ -138,7 +138,8 @@ internal sealed record ListedService
             return false;
         }
         var texts = body.Templates;
-        var templates = statement.Program.Files.Where(file => texts.ContainsKey(file.Source)).Select(file => FileTemplate.Read(texts[file.Source], statement)).ToList();
+        var templates = statement.Program.Files.Where(file => file.Text is not null || texts.ContainsKey(file.Source))
+            .Select(file => FileTemplate.Of(file, texts.GetValueOrDefault(file.Source, ""), statement)).ToList();
         if (templates.Count(template => template.Errors.Count == 0) < statement.Program.Files.Count)
         {
             problem = $"a template of '{statement.Name}' is missing, or this fulcrum finds an error in it";

@@ -21,6 +21,11 @@ internal static class NetworkMapper
     {
         var network = program.Network;
         spec.PrivateNetwork = network.IsPrivate;
+        spec.Beside?.OwnNetwork = network.IsPrivate;
+        spec.AllPorts = network.HasAllPorts;
+        spec.OutboundOff = network.IsOutboundOff;
+        spec.HostName = network.HostName;
+        spec.Hosts.AddRange(network.Hosts.Select(host => new HostSpec { Name = host.Name, Address = host.Address }));
         spec.Uses.AddRange(network.Names.Select(use => new UseSpec { Service = use.Service, Name = use.Name }));
         if (network.DrainWithin is { } time)
             spec.DrainWithinMs = (int)time.TotalMilliseconds;
@@ -28,6 +33,7 @@ internal static class NetworkMapper
         {
             var port = spec.Ports.First(it => it.Name == options.Name);
             port.Udp = options.IsUdp;
+            port.Address = options.Address;
             if (options.Published is { } number)
                 port.Published = number;
         }

@@ -33,7 +33,7 @@ public static class ServiceTables
             Name = service.Name,
             Statement = string.Join('\n', service.Lines),
             Sets = { service.Sets().OfType<NodeSet.Named>().Select(set => setNames.IndexOf(set.Name)).Distinct().Order() },
-            Templates = { service.Program.Files.Select(file => file.Source).Distinct() },
+            Templates = { service.Program.TemplateSources },
             Folders = { service.Program.Folders.Select(folder => folder.Source).Distinct() },
         }));
         if (BodiesOf(body, table) is not { } bodies)

@@ -84,6 +84,8 @@ internal sealed class SpecMapper(ManifestBinder binder)
         Path = check.Path,
         Command = { check.Command.Select(ToTemplate) },
         PeriodMs = (int)check.Period.TotalMilliseconds,
+        TimeoutMs = (int)check.Timeout.TotalMilliseconds,
+        MaxFailures = check.Failures,
     };
 
     private Template ToTemplate(TemplateText text)

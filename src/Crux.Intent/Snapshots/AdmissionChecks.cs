@@ -15,7 +15,7 @@ internal static class AdmissionChecks
         var (program, isImage) = (service.Statement.Program, service.Artifact.Exec == ListFormat.ImageExec);
         var hasAbsoluteCheck = program.Check?.Command is [{ Parts: [{ IsVariable: true } or { Text: ['/', ..] }, ..] }, ..];
         var main = program.Beside is null ? null : intent.Services.FirstOrDefault(other => other.Name == program.Beside);
-        var isPrivate = (main?.Statement.Program ?? program).Network.IsPrivate;
+        var isPrivate = program.Network.IsPrivate || (main?.Statement.Program ?? program).Network.IsPrivate;
         (string Rule, bool IsBroken, string What)[] checks =
         [
             (OverQuota, settings.CpuMillis > 0 && program.CpuMillis == 0, "has no 'cpu' line, which the quota needs"),
@@ -26,7 +26,7 @@ internal static class AdmissionChecks
             (Devices, program.Container.Devices.Count > 0, "uses a device of its node"),
             (Capabilities, program.Container.Capabilities.Count > 0, "asks for a capability"),
             (AbsoluteExec, !isImage && ((program.Executable ?? service.Artifact.Exec) is ['/', ..] || hasAbsoluteCheck), "runs a program by its absolute path"),
-            (FixedPorts, program.FixedPorts.Any() || (!isPrivate && program.Ports.Any(port => port.Number > 0)), "has a fixed port"),
+            (FixedPorts, program.Network.Ports.Any(port => port.Published > 0) || (!isPrivate && program.Ports.Any(port => port.Number > 0)), "has a fixed port"),
             (NoLimits, program.CpuMillis == 0 || program.MemoryBytes == 0, "lacks a 'cpu' or a 'memory' line"),
             (HostNetwork, !isPrivate && program.Beside is null, "lacks 'network private', so it shares its node's network"),
         ];

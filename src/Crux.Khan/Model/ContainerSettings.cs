@@ -39,6 +39,9 @@ public sealed record ContainerSettings
     /// <summary>Devices of the node, or directories of them.</summary>
     public IReadOnlyList<(string Source, string Target)> Devices { get; init; } = [];
 
+    /// <summary>The names of the volumes that start with what the image has at their place.</summary>
+    public IReadOnlyList<string> FilledVolumes { get; init; } = [];
+
     /// <summary>Further capabilities, without the prefix <c>CAP_</c>.</summary>
     public IReadOnlyList<string> Capabilities { get; init; } = [];
 }

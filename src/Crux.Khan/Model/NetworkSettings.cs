@@ -15,6 +15,18 @@ public sealed record NetworkSettings
     /// <summary>Host names that lead to other services.</summary>
     public IReadOnlyList<(string Service, string Name)> Names { get; init; } = [];
 
+    /// <summary>Whether <c>uses</c> reaches every TCP port, declared or not.</summary>
+    public bool HasAllPorts { get; init; }
+
+    /// <summary>Whether it may connect only through <c>uses</c>.</summary>
+    public bool IsOutboundOff { get; init; }
+
+    /// <summary>A container's host name; empty for the default.</summary>
+    public string HostName { get; init; } = "";
+
+    /// <summary>Further lines of <c>/etc/hosts</c>. The empty address is the instance's own.</summary>
+    public IReadOnlyList<(string Name, string Address)> Hosts { get; init; } = [];
+
     /// <summary>How long open connections may delay the stop signal; null if the block does not say.</summary>
     public TimeSpan? DrainWithin { get; init; }
 

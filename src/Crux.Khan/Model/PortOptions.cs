@@ -2,4 +2,5 @@ namespace Crux.Khan.Model;
 
 /// <summary>What a <c>port</c> line says after the number, in a private network.</summary>
 /// <param name="Published">The port of the node that leads to it; 0 lets the node choose, and null publishes none.</param>
-public sealed record PortOptions(string Name, bool IsUdp, int? Published);
+/// <param name="Address">The one address of the node on which it is published; empty for all.</param>
+public sealed record PortOptions(string Name, bool IsUdp, int? Published, string Address = "");

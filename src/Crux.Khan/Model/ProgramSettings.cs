@@ -66,7 +66,7 @@ public sealed record ProgramSettings
     /// <summary>Volumes, each with its path in the container if the line names one.</summary>
     public IReadOnlyList<(string Name, string Path)> Volumes { get; init; } = [];
 
-    /// <summary>For a sidecar: its main service. It runs next to each instance of that, in the same network.</summary>
+    /// <summary>For a sidecar: its main service. It runs next to each instance of that, in the same network unless it has a private one.</summary>
     public string? Beside { get; init; }
 
     /// <summary>For a sidecar: the volumes of its main service that it sees.</summary>
@@ -77,6 +77,9 @@ public sealed record ProgramSettings
 
     /// <summary>Files to render, each with the path of its template.</summary>
     public IReadOnlyList<FileLine> Files { get; init; } = [];
+
+    /// <summary>The paths of those templates, each once.</summary>
+    public IEnumerable<string> TemplateSources => Files.Where(file => file.Text is null).Select(file => file.Source).Distinct();
 
     /// <summary>Folders to copy, each with its path beside the list.</summary>
     public IReadOnlyList<(string Path, string Source)> Folders { get; init; } = [];
@@ -95,6 +98,9 @@ public sealed record ProgramSettings
 
     /// <summary>How often a failed process of a job is started again.</summary>
     public int Retries { get; init; }
+
+    /// <summary>Whether a <c>once</c> job that has succeeded runs again when its block or its version changes.</summary>
+    public bool RerunsOnChange { get; init; }
 
     /// <summary>How long one run of a job may take.</summary>
     public TimeSpan RunLimit { get; init; }

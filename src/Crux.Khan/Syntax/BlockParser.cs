@@ -18,7 +18,7 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
     [
         "exec", "args", "image", "port", "check", "env", "volume", "file", "files", "on", "uses", "cpu", "memory", "disk", "restart", "retry", "stop",
         "exclusive", "update", "deadline", "watch", "follow", "envoy", "network", "drain",
-        "ulimit", "route", .. ContainerParser.Settings,
+        "ulimit", "route", "rerun", .. ContainerParser.Settings, .. HostParser.Settings,
     ];
 
     private static readonly string[] CheckKinds = ["http", "tcp", "grpc", "exec"];
@@ -73,7 +73,7 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         if (setting == "restart" && tokens.TryTake("unhealthy"))
             setting = RestartUnhealthy;
         if (!_seen.Add(setting) && !ContainerParser.Repeatable.Contains(setting)
-            && setting is not ("port" or "env" or "volume" or "file" or "files" or "uses" or "route"))
+            && setting is not ("port" or "env" or "volume" or "file" or "files" or "uses" or "route" or "host"))
             throw new SyntaxException(word, $"The block already has '{setting}'.", "Remove one of the two lines.");
         _program = setting switch
         {
@@ -82,6 +82,8 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             "port" => _network.Port(_program),
             "network" => _network.Network(_program),
             "route" => new RouteParser(tokens, _values).Read(_program),
+            _ when HostParser.Settings.Contains(setting) => _network.Host(word, setting, _program),
+            "rerun" => Rerun(word),
             "drain" => _network.Drain(_program),
             "ulimit" => new UlimitParser(tokens).Read(_program),
             _ when _container.Reads(setting) => _container.Read(word, _program),
@@ -98,7 +100,7 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             "update" => _program with { Update = _program.Update with { Steps = new UpdateParser(tokens).Read() } },
             "image" => _program with { Image = _resources.Image() },
             "volume" => _resources.Volume(_program),
-            "file" => _program with { Files = [.. _program.Files, _resources.File(_program)] },
+            "file" => _program with { Files = [.. _program.Files, _resources.File(_program, _values)] },
             "files" => _program with { Folders = [.. _program.Folders, _resources.Folder(_program)] },
             "on" => _program with { ChangeSignal = _resources.OnChange() },
             "uses" => _network.Use(_program),
@@ -153,7 +155,23 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             _values.PortUses.Add(tokens.Expect(TokenKind.Word, "the name of a port", Example));
             check = check with { Path = path, Port = _values.PortUses[^1].Text };
         }
-        return tokens.TryTake("every") ? check with { Period = _values.Duration(TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "from 100ms to 1h") } : check;
+        if (!tokens.TryTake("every"))
+            return check;
+        return check with
+        {
+            Period = _values.Duration(TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "from 100ms to 1h"),
+            Timeout = tokens.TryTake("timeout") ? _values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1), "from 1s to 1m") : default,
+            Failures = tokens.TryTake("failures") ? _values.Whole(1, MaxRetries, "a number of failures", $"{Example} timeout 3s failures 5") : 0,
+        };
+    }
+
+    private ProgramSettings Rerun(Token word)
+    {
+        if (!_program.IsJob)
+            throw new SyntaxException(word, "Only a job has 'rerun'.", "Remove it, or start the statement with 'once'.");
+        tokens.Expect("on", "rerun on change");
+        tokens.Expect("change", "rerun on change");
+        return _program with { RerunsOnChange = true };
     }
 
     private (string, TemplateText) Variable()

@@ -5,13 +5,15 @@ namespace Crux.Khan.Syntax;
 /// <summary>Reads the settings <c>network</c>, <c>port</c>, <c>uses</c> and <c>drain</c> of one block.</summary>
 internal sealed class NetworkParser(TokenReader tokens)
 {
-    private const int MaxPorts = 16, MaxUses = 32, FirstUnprivilegedPort = 1024, MaxHostNameLength = 200, MaxLabelLength = 63;
+    private const int MaxPorts = 64, MaxPortsWithRanges = 256, MaxUses = 250, FirstUnprivilegedPort = 1024;
     private const string PortExample = "port http, or for a fixed number: port http = 8080";
     private const string UsesExample = "uses web1 as 127.0.0.1:8080, or with 'network private': uses web1 as web";
 
     private readonly ValueParser _values = new(tokens);
+    private readonly HostParser _hosts = new(tokens);
     private readonly List<string> _portNames = [];
     private readonly List<(Token At, string Otherwise)> _needPrivate = [];
+    private int _portLines;
 
     /// <summary>The names of the ports so far, also of those whose line has an error.</summary>
     public IReadOnlyList<string> PortNames => _portNames;
@@ -19,6 +21,8 @@ internal sealed class NetworkParser(TokenReader tokens)
     public ProgramSettings Network(ProgramSettings program)
     {
         var isPrivate = tokens.TryTake("private");
+        if (!isPrivate && program.Beside is not null)
+            throw new SyntaxException(tokens.Next, "A sidecar is in the network of its main service, or in a private one.", "Remove the line, or write 'network private'.");
         if (!isPrivate && !tokens.TryTake("host"))
             throw tokens.Unexpected("'private' or 'host'", "network private", "private", "host");
         return program with { Network = program.Network with { IsPrivate = isPrivate } };
@@ -31,23 +35,43 @@ internal sealed class NetworkParser(TokenReader tokens)
         return program with { Network = program.Network with { DrainWithin = time } };
     }
 
+    public ProgramSettings Host(Token word, string setting, ProgramSettings program)
+    {
+        _needPrivate.Add((word, "remove this line"));
+        return program with { Network = _hosts.Read(setting, program.Network) };
+    }
+
     public ProgramSettings Port(ProgramSettings program)
     {
         var name = PortName();
         var number = tokens.TryTake("=") || tokens.Next.Kind == TokenKind.Number ? PortNumber() : 0;
+        var count = RangeFrom(number);
         var isUdp = TryTakePrivate("udp", "a port of the machine's network takes both TCP and UDP");
         var isPublished = TryTakePrivate("publish", "every port of the machine's network is a port of the node");
         int? published = !isPublished ? null : tokens.Next.Kind == TokenKind.Number ? PortNumber() : 0;
-        // Without a number of its own, the port inside is the published one.
-        var inside = number > 0 ? number : published ?? 0;
-        if (inside > 0 && InsidePorts(program, isUdp).Contains(inside))
-            throw new SyntaxException(name, $"The block already uses port {inside}.", "Give each port its own number.");
-        if (published > 0 && program.Network.Ports.Any(other => (other.Published, other.IsUdp) == (published, isUdp)))
-            throw new SyntaxException(name, $"The block already publishes port {published}.", "Give each port its own number.");
-        program = program with { Ports = [.. program.Ports, (name.Text, number)] };
-        return isUdp || isPublished
-            ? program with { Network = program.Network with { Ports = [.. program.Network.Ports, new(name.Text, isUdp, published)] } }
-            : program;
+        if (published > 0 && RangeFrom(published.Value) != count)
+            throw new SyntaxException(name, "The two ranges differ in length.", "For example: port rtp = 9000-9009 udp publish 9000-9009");
+        var address = isPublished && tokens.TryTake("on") ? _hosts.Address("port http = 80 publish 8080 on 127.0.0.1") : "";
+        if (program.Ports.Count + count > MaxPortsWithRanges)
+            throw new SyntaxException(name, $"With its ranges, a service has at most {MaxPortsWithRanges} ports.", "Use fewer, or the machine's network.");
+        var taken = InsidePorts(program, isUdp).ToHashSet();
+        var (ports, options) = (program.Ports.ToList(), program.Network.Ports.ToList());
+        for (var offset = 0; offset < count; offset++)
+        {
+            var each = offset == 0 ? name.Text : Declare(name with { Text = $"{name.Text}-{number + offset}" }).Text;
+            var outside = published > 0 ? published + offset : published;
+            // Without a number of its own, the port inside is the published one.
+            var inside = number > 0 ? number + offset : outside ?? 0;
+            // One port may be published several times.
+            if (inside > 0 && taken.Contains(inside) && !(number > 0 && outside > 0 && IsPublished(program, inside)))
+                throw new SyntaxException(name, $"The block already uses port {inside}.", "Give each port its own number.");
+            if (outside > 0 && program.Network.Ports.Any(other => (other.Published, other.IsUdp) == (outside, isUdp)))
+                throw new SyntaxException(name, $"The block already publishes port {outside}.", "Give each port its own number.");
+            ports.Add((each, number > 0 ? inside : 0));
+            if (isUdp || isPublished)
+                options.Add(new(each, isUdp, outside, address));
+        }
+        return program with { Ports = ports, Network = program.Network with { Ports = options } };
     }
 
     public ProgramSettings Use(ProgramSettings program)
@@ -106,16 +130,21 @@ internal sealed class NetworkParser(TokenReader tokens)
     private static SyntaxException Conflict(Token token) =>
         new(token, $"{token.Quoted} conflicts with an earlier 'uses' line.", "Change or remove one of them.");
 
-    private static bool IsLabel(string label) =>
-        label.Length is > 0 and <= MaxLabelLength && label[0] != '-' && label.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
+    private static bool IsPublished(ProgramSettings program, int number) =>
+        program.Ports.Any(port => port.Number == number && program.Network.OptionsOf(port.Name) is { Published: not null });
+
+    // How many ports there are from a number to the one after its dash.
+    private int RangeFrom(int first) =>
+        first > 0 && tokens.TryTake("-") ? _values.Whole(first, ushort.MaxValue, "the end of this range", "port rtp = 9000-9009") - first + 1 : 1;
 
     private string HostName(Token token, string text, ProgramSettings program)
     {
         var name = text.ToLowerInvariant();
         if (name == "localhost" || tokens.Next.Is(":"))
             throw new SyntaxException(token, $"{token.Quoted} can't be used here.", $"Write a name with no port, or an address: {UsesExample}");
-        if (name.Length > MaxHostNameLength || !name.Split('.').All(IsLabel))
-            throw new SyntaxException(token, $"{token.Quoted} is not a host name.", "Use letters, digits, '-', '_' and '.'.");
+        _ = HostParser.HostName(token, name);
+        if (program.Network.Hosts.Any(host => host.Name == name))
+            throw new SyntaxException(token, $"{token.Quoted} conflicts with an earlier 'host' line.", "Change or remove one of them.");
         if (program.Network.Names.Any(use => use.Name == name))
             throw Conflict(token);
         _needPrivate.Add((token, "write an address: as 127.0.0.1:8080"));
@@ -134,6 +163,13 @@ internal sealed class NetworkParser(TokenReader tokens)
     private Token PortName()
     {
         var name = tokens.Expect(TokenKind.Word, "a name for the port", PortExample);
+        return ++_portLines <= MaxPorts
+            ? Declare(name)
+            : throw new SyntaxException(name, $"A service has at most {MaxPorts} 'port' lines.", "Remove some, or use a range.");
+    }
+
+    private Token Declare(Token name)
+    {
         if (name.Text.Length > NameRules.MaxLength || name.Text.Contains('.', StringComparison.Ordinal))
         {
             var advice = $"Use up to {NameRules.MaxLength} letters, digits, '-' and '_'.";
@@ -142,8 +178,6 @@ internal sealed class NetworkParser(TokenReader tokens)
         // Names that differ only so would share one CRUX_PORT_ variable.
         if (_portNames.Exists(other => other.Replace('-', '_').Equals(name.Text.Replace('-', '_'), StringComparison.OrdinalIgnoreCase)))
             throw new SyntaxException(name, $"The block already has a port {name.Quoted}.", "Rename or remove one of them.");
-        if (_portNames.Count == MaxPorts)
-            throw new SyntaxException(name, $"A service has at most {MaxPorts} ports.", "Remove some.");
         _portNames.Add(name.Text);
         return name;
     }

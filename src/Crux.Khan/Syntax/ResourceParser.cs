@@ -37,20 +37,33 @@ internal sealed class ResourceParser(TokenReader tokens)
         if (path is [not '/', ..])
             throw new SyntaxException(token, $"{token.Quoted} is not an absolute path.", $"For example: {Example}");
         DemandNew(name, "volume", [.. program.AllVolumes], it => it.Name == name.Text || (path.Length > 0 && it.Path == path));
+        var isReadOnly = isShared && tokens.TryTake("read-only");
+        if (path.Length > 0 && tokens.TryTake("from"))
+        {
+            tokens.Expect("image", "volume data at \"/var/lib/db\" from image");
+            var container = program.Container with { FilledVolumes = [.. program.Container.FilledVolumes, name.Text] };
+            program = program with { Container = container with { Words = [.. container.Words, "from image"] } };
+        }
         return isShared
-            ? program with { SharedVolumes = [.. program.SharedVolumes, new(name.Text, path, tokens.TryTake("read-only"))] }
+            ? program with { SharedVolumes = [.. program.SharedVolumes, new(name.Text, path, isReadOnly)] }
             : program with { Volumes = [.. program.Volumes, (name.Text, path)] };
     }
 
-    public FileLine File(ProgramSettings program)
+    /// <param name="values">Notes the ports and volumes that the line's own text names.</param>
+    public FileLine File(ProgramSettings program, ValueParser values)
     {
-        var (path, source) = Copy(program, "A template", "file \"nginx.conf\" from \"nginx.conf.in\"");
-        return new(path, source, tokens.TryTake("mode") ? Mode() : null);
+        const string Example = "file \"nginx.conf\" from \"nginx.conf.in\"";
+        var path = Target(program, Example);
+        var line = tokens.TryTake("=")
+            ? new FileLine(path, "", null) { Text = values.Template("the file's text in quotes", "file \"key\" = \"${secret.key}\"", mayBeSecret: true) }
+            : new FileLine(path, Source("A template", Example), null) { IsVerbatim = tokens.TryTake("verbatim") };
+        return tokens.TryTake("mode") ? line with { Mode = Mode() } : line;
     }
 
     public (string, string) Folder(ProgramSettings program)
     {
-        var folder = Copy(program, "The folder", "files \"conf.d\" from \"conf.d\"");
+        const string Example = "files \"conf.d\" from \"conf.d\"";
+        var folder = (Target(program, Example), Source("The folder", Example));
         return tokens.Next.Is("mode")
             ? throw new SyntaxException(tokens.Next, "'files' has no 'mode'.", "Remove it. Give a file that needs a mode a 'file' line.")
             : folder;
@@ -98,16 +111,21 @@ internal sealed class ResourceParser(TokenReader tokens)
         throw new SyntaxException(owner, $"Only a sidecar of {owner.Quoted} can use its volumes.", $"Write 'beside {owner.Text}' in the 'run' line.");
     }
 
-    private (string Path, string Source) Copy(ProgramSettings program, string what, string example)
+    private string Source(string what, string example)
+    {
+        tokens.Expect("from", example);
+        var (from, source) = (tokens.Next, Path(example));
+        return source[0] != '/'
+            ? source
+            : throw new SyntaxException(from, $"{what} must be in the list's folder or below it.", $"Write a relative path: {example}");
+    }
+
+    private string Target(ProgramSettings program, string example)
     {
         var (token, path) = (tokens.Next, Path(example));
         DemandNew(token, "file", program.Files, it => Overlaps(it.Path));
         DemandNew(token, "files", program.Folders, it => Overlaps(it.Path));
-        tokens.Expect("from", example);
-        var (from, source) = (tokens.Next, Path(example));
-        return source[0] != '/'
-            ? (path, source)
-            : throw new SyntaxException(from, $"{what} must be in the list's folder or below it.", $"Write a relative path: {example}");
+        return path;
 
         bool Overlaps(string other) => Contains(other, path) || Contains(path, other);
 

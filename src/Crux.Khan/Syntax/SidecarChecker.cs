@@ -8,7 +8,6 @@ internal static class SidecarChecker
     /// <summary>What to do instead of a setting that no sidecar may have; null for the others.</summary>
     public static string? FindRefusal(string setting) => setting switch
     {
-        "network" => "Remove it: a sidecar is in the network of its main service.",
         "exclusive" or "envoy" => "Put it on the main service, which the sidecar follows.",
         _ => null,
     };
@@ -24,7 +23,7 @@ internal static class SidecarChecker
             {
                 if (FindProblem(service.Program, main, HordeNames.LocalOf(sidecars.Key), ports) is var (problem, advice))
                     tokens.Report(name, problem, advice);
-                ports.UnionWith(NumbersOf(service.Program));
+                ports.UnionWith(service.Program.Network.IsPrivate ? [] : NumbersOf(service.Program));
             }
         }
     }
@@ -44,6 +43,8 @@ internal static class SidecarChecker
             return ($"'{name}' is a sidecar itself.", $"Write: beside {HordeNames.LocalOf(outer)}");
         if (sidecar.SharedVolumes.FirstOrDefault(shared => main.Volumes.All(own => own.Name != shared.Name)) is { } missing)
             return ($"'{name}' has no volume '{missing.Name}'.", $"Add a line to its block: volume {missing.Name}");
+        if (sidecar.Network.IsPrivate)
+            return null;
         if (NumbersOf(sidecar).FirstOrDefault(ports.Contains) is > 0 and var taken)
             return ($"Port {taken} is in use in the network of '{name}'.", "Give each port its own number.");
         if (!main.Network.IsPrivate)

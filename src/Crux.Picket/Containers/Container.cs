@@ -86,14 +86,17 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
     {
         var spec = stored.Start.Spec;
         // A sidecar has its own uids, and so no rights over the network. It can't mount that network's /sys either.
-        var own = spec.Beside is null ? network : null;
+        var own = SidecarRules.SharesNetwork(spec) ? null : network;
         using var users = own is null ? UserNamespace.Create(stored.User, site.Isolation.Group) : NetworkNamespace.OwnerOf(own.Handle);
         IEnumerable<(string Source, string Target)> shared = network is null ? SharedPaths.Select(path => (path, path))
             : own is null ? NameFiles.Of(folder).Append(("/sys", "/sys"))
             : NameFiles.Of(folder);
         var crun = Enter(users);
         var root = MountRoot(sources.Image, users);
-        foreach (var file in spec.Files.Where(file => file.Path[0] == '/'))
+        // A volume would hide a link in the image. No released list has container settings, so those keep their links.
+        var isInVolume = spec.Files.Where(file => file.Path[0] == '/').ToLookup(file => spec.Container is not null
+            && SidecarRules.AllVolumesOf(spec).Any(volume => file.Path.StartsWith($"{ContainerPaths.Of(volume)}/", StringComparison.Ordinal)));
+        foreach (var file in isInVolume[false])
             Link(Refusing(() => root.Resolve(file.Path, followLast: false)), ContainerPaths.Files + file.Path);
         // Every user of the container may open /dev/stdout.
         File.SetUnixFileMode(streams.Output, Modes.Open);
@@ -107,6 +110,7 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
             .. spec.Folders.Where(copy => copy.Path[0] == '/').Select(copy => new BindMount(folder.Files + copy.Path, copy.Path, false)),
             .. SidecarRules.AllVolumesOf(spec)
                 .Select(it => new BindMount(site.Volumes.PathOf(SidecarRules.IdOf(spec, it)), ContainerPaths.Of(it), !it.ReadOnly)),
+            .. isInVolume[true].Select(file => new BindMount(folder.Files + file.Path, file.Path, false)),
             .. sources.Host.Attach(Bundle, users, stored.User),
         ];
         if (container.Init)

@@ -74,7 +74,7 @@ internal sealed class Instance
         }
         if ((_tree = ProcessTree.Adopt(_state)) is not null)
             _log.Open(OwnUser);
-        if (_tree?.Main is { } main && _state.Network is not null && Spec.Beside is null)
+        if (_tree?.Main is { } main && _state.Network is not null && !SidecarRules.SharesNetwork(Spec))
             _site.Networks.Adopt(Stored, _state.Network, main);
         ScrubIfStopped();
         Publish();

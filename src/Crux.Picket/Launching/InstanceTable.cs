@@ -95,7 +95,7 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
         if (All.Count(instance => instance.View.State.Phase != InstancePhase.Stopped) >= MaxInstances)
             throw new InstanceRefusedException($"This node has {MaxInstances} instances, which is the limit. Add nodes.");
         if (spec.Beside is not null)
-            spec.PrivateNetwork = DemandMain(spec).Spec.PrivateNetwork;
+            spec.PrivateNetwork = DemandMain(spec).Spec.PrivateNetwork || spec.Beside.OwnNetwork;
         if (spec.Image && Container.FindObstacle(spec, site.Isolation) is { } obstacle)
             throw new InstanceRefusedException(obstacle);
         if (LauncherFeatures.FindProblem(spec, site.Features) is { } missing)
@@ -186,7 +186,7 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     {
         site.Sidecars.Add(sidecar);
         // The main instance may be between two runs. Its next one must not get another network than its sidecar has.
-        var main = Find(sidecar.Spec.Beside.Id);
+        var main = SidecarRules.SharesNetwork(sidecar.Spec) ? Find(sidecar.Spec.Beside.Id) : null;
         if (main is { View.State.Phase: not InstancePhase.Stopped } && sidecar is { Tree.Main: { } process, View.State.Network: { } network })
             site.Networks.Adopt(main.Stored, network, process);
     }
@@ -210,7 +210,8 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     {
         var spec = call.Spec;
         var owner = VolumeStore.OwnerOf(spec);
-        using var volumes = owner is null ? null : _volumeOwners.Enter(owner);
+        var locked = spec.Beside is { Volumes: [var shared, ..] } ? SidecarRules.IdOf(spec, shared).Owner : owner;
+        using var volumes = locked is null ? null : _volumeOwners.Enter(locked);
         if (owner is not null && UsersOf(owner).FirstOrDefault() is { } other)
             throw new InstanceRefusedException($"{other.Id} still uses the volumes of {owner}.");
         // Its disk may not be mounted. Proctor starts a replacement as long as the volume is still listed.
@@ -275,6 +276,8 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
             folder.Create(stored, call.Spec.Image ? null : site.Artifacts.PathOf(call.Spec), site.Isolation.Users);
             foreach (var volume in call.Spec.Volumes.Where(volume => site.Volumes.Create(VolumeId.Of(call.Spec, volume), stored.User, path => PrepareVolume(stored, volume, path))))
                 created.Add(VolumeId.Of(call.Spec, volume));
+            if (stored.MainBlock != 0 && Find(call.Spec.Beside.Id) is { } lender)
+                SharedVolumes.FillUnused(site, stored, lender.Spec, All.Where(it => it.View.State.Phase != InstancePhase.Stopped).Select(it => it.Spec));
             // Instances that follow each other on a volume share a uid, and need distinct registry ids.
             var runs = All.Where(it => it.Stored.User == stored.User).Select(it => it.View.State.Runs).DefaultIfEmpty().Max();
             var before = previous?.View.State ?? new();
@@ -312,7 +315,13 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
 
     private void PrepareVolume(StoredSpec stored, VolumeSpec volume, string path)
     {
-        var (user, group, mode) = stored.Start.Spec.Image ? new UnpackedImage(site.Artifacts.PathOf(stored.Start.Spec)!, stored.Start.Spec).AccessAt(ContainerPaths.Of(volume)) : (0, 0, Modes.Private);
+        var spec = stored.Start.Spec;
+        var image = spec.Image ? new UnpackedImage(site.Artifacts.PathOf(spec)!, spec) : null;
+        // A copy that a crash has cut short.
+        Array.ForEach(Directory.GetFileSystemEntries(path), RootedTree.Remove);
+        if (image is not null && spec.Container?.FilledVolumes.Contains(volume.Name) is true)
+            VolumeFiller.Fill(image.Tree, ContainerPaths.Of(volume), path, stored.User);
+        var (user, group, mode) = image?.AccessAt(ContainerPaths.Of(volume)) ?? (0, 0, Modes.Private);
         if (site.Isolation.Users)
             Libc.GiveTo(path, stored.User + user, stored.User + group);
         File.SetUnixFileMode(path, mode);

@@ -55,7 +55,7 @@ internal sealed class Sandbox
     {
         if (!_stored.Start.Spec.PrivateNetwork)
             return null;
-        var network = _stored.Start.Spec.Beside is null ? _site.Networks.Ensure(_stored, _site.Isolation.Group) : FindNetwork();
+        var network = SidecarRules.SharesNetwork(_stored.Start.Spec) ? FindNetwork() : _site.Networks.Ensure(_stored, _site.Isolation.Group);
         NameFiles.Write(_folder, _stored.Start.Spec, network);
         return network.State;
     }

@@ -1,3 +1,4 @@
+using Crux.Picket.Containers;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
 
@@ -24,6 +25,34 @@ internal static class SharedVolumes
             if (!MountTree.TryMapOwners(tree, owners))
                 throw new InstanceRefusedException($"{path} can't be shared. That needs Linux 5.19, and ext4, XFS or Btrfs.");
             MountTree.Attach(tree, path);
+        }
+    }
+
+    /// <summary>Fills from the sidecar's image each empty volume that its main instance only keeps for it. The caller holds the owner's lock.</summary>
+    /// <param name="live">The instances that are not stopped.</param>
+    public static void FillUnused(LauncherSite site, StoredSpec sidecar, InstanceSpec main, IEnumerable<InstanceSpec> live)
+    {
+        var spec = sidecar.Start.Spec;
+        foreach (var volume in spec.Beside.Volumes.Where(volume => spec.Container?.FilledVolumes.Contains(volume.Name) is true))
+        {
+            var id = SidecarRules.IdOf(spec, volume);
+            var path = site.Volumes.PathOf(id);
+            // The directory is replaced, so whoever has mounted it would lose it.
+            var isUsed = main.Volumes.Any(own => own.Name == volume.Name && own.Path.Length > 0)
+                || live.Any(other => other.Beside?.Volumes.Any(it => SidecarRules.IdOf(other, it) == id) is true);
+            if (isUsed || Directory.EnumerateFileSystemEntries(path).Any())
+                continue;
+            var image = new UnpackedImage(site.Artifacts.PathOf(spec)!, spec);
+            var fresh = Path.Join(Path.GetDirectoryName(path), ".new");
+            RootedTree.Remove(fresh);
+            Directory.CreateDirectory(fresh, Modes.Private);
+            VolumeFiller.Fill(image.Tree, volume.Path, fresh, sidecar.MainBlock);
+            var (user, group, mode) = image.AccessAt(volume.Path);
+            Libc.GiveTo(fresh, sidecar.MainBlock + user, sidecar.MainBlock + group);
+            File.SetUnixFileMode(fresh, mode);
+            // The kernel refuses if somebody has written into the volume meanwhile.
+            Libc.Demand(Libc.Rename(fresh, path), $"fill {path}");
+            Libc.Flush(Path.GetDirectoryName(path)!);
         }
     }
 }

@@ -6,9 +6,9 @@ namespace Crux.Picket.Launching;
 /// <summary>Validates a spec. The launcher relies on nothing that the node has checked.</summary>
 internal static class SpecRules
 {
-    public const int MaxIdLength = 128, MaxPorts = 32, MaxSpecBytes = 96 * 1024, MaxFilesBytes = FolderRules.MaxTotalBytes;
+    public const int MaxIdLength = 128, MaxPorts = 256, MaxSpecBytes = 96 * 1024, MaxFilesBytes = FolderRules.MaxTotalBytes;
 
-    private const int MaxOfAKind = 32, MaxSignal = 31;
+    private const int MaxOfAKind = 32, MaxUses = 250, MaxSignal = 31;
 
     /// <summary>What is wrong with <paramref name="spec"/>; null if nothing is. The text never quotes an argument or a value.</summary>
     public static string? FindProblem(InstanceSpec spec)
@@ -49,12 +49,15 @@ internal static class SpecRules
 
     private static string? FindResourceProblem(InstanceSpec spec)
     {
-        if (spec.Volumes.Count > MaxOfAKind || spec.Files.Count > MaxOfAKind || spec.Uses.Count > MaxOfAKind)
-            return $"An instance may have {MaxOfAKind} each of volumes, files and 'uses'.";
+        if (spec.Volumes.Count > MaxOfAKind || spec.Files.Count > MaxOfAKind || spec.Uses.Count > MaxUses)
+            return $"An instance may have {MaxOfAKind} each of volumes and files, and {MaxUses} 'uses'.";
         if (spec.ChangeSignal is < 0 or > MaxSignal || (spec.Image && spec.Artifact.Length == 0) || !spec.Listed.Concat(spec.Uses.Select(use => use.Service)).All(name => Selector.TryParse(name, out _, out _)))
             return "The instance's signal, its image or the name of another service is not valid.";
         if (!spec.Uses.All(use => use.Name.Length == 0 ? IsLoopback(use.Address) : spec.PrivateNetwork && IsHostName(use)))
             return "'uses' needs an IPv4 loopback address and a port, or in a private network a host name.";
+        if (!IsHostName(spec.HostName) || !spec.Hosts.All(host => host.Name.Length > 0 && IsHostName(host.Name) && IsAddress(host.Address))
+            || !spec.Ports.All(port => IsAddress(port.Address)))
+            return "'hostname', 'host' and 'publish … on' need host names and IPv4 addresses.";
         if (spec.Volumes.Select(volume => VolumeId.Of(spec, volume)).Distinct().Count(id => VolumeId.TryParse(id.ToString(), out var read) && read == id) < spec.Volumes.Count)
             return "Each volume needs a name of its own, of letters, digits, '-' and '_'.";
         // For a process, a mount at a chosen path could replace a program that the launcher runs as root.
@@ -85,12 +88,16 @@ internal static class SpecRules
         static bool Holds(string outer, string inner) => inner.StartsWith(outer, StringComparison.Ordinal);
     }
 
-    // These two go into firewall rules and /etc/hosts.
+    // These go into firewall rules and /etc/hosts.
     private static bool IsLoopback(string text) =>
         NetAddress.TryParse(text, out var address) && address is { IsV4: true, IsLoopback: true, Port: > 0 } && address.ToString() == text;
 
-    private static bool IsHostName(UseSpec use) =>
-        use.Address.Length == 0 && use.Name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_' or '.');
+    private static bool IsAddress(string text) =>
+        text.Length == 0 || (NetAddress.TryParse($"{text}:1", out var address) && address.IsV4 && address.ToString() == $"{text}:1");
+
+    private static bool IsHostName(UseSpec use) => use.Address.Length == 0 && IsHostName(use.Name);
+
+    private static bool IsHostName(string name) => name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_' or '.');
 
     private static bool IsVariableName(string name) =>
         name.Length > 0 && (char.IsAsciiLetter(name[0]) || name[0] == '_') && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or ':' or '-');

@@ -5,6 +5,15 @@ internal static class InsideRules
 {
     private const string ToGateway = $"tproxy ip to {NetworkLayout.Resolver}:";
 
+    // Answers to calls of a published port still leave.
+    private const string NoOutbound = $$"""
+        chain to_outside {
+          type filter hook output priority 0
+          oifname "{{Links.Inner}}" ct state new meta l4proto tcp reject with tcp reset
+          oifname "{{Links.Inner}}" ct state new reject
+        }
+        """;
+
     /// <summary>The gateway's TCP connections stay on the loopback, and are not tracked.</summary>
     public static string Script(InstanceSpec spec, IDictionary<string, int> assigned)
     {
@@ -37,6 +46,7 @@ internal static class InsideRules
                 tcp flags & (syn | ack) == syn reject with tcp reset
                 {{Lines(closed.Select(port => $"udp dport {port} drop"))}}
               }
+              {{(spec.OutboundOff ? NoOutbound : "")}}
             }
 
             """;

@@ -30,6 +30,8 @@ internal static class NetworkLayout
     public static string HostNameOf(InstanceSpec spec)
     {
         const int MaxApiLength = 50;
+        if (spec.HostName.Length > 0)
+            return spec.HostName;
         var api = HordeNames.LocalOf(InstanceName.Parse(spec.Instance).Api);
         return $"{string.Concat(api.Take(MaxApiLength).Select(c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '-'))}-{spec.Index}";
     }
@@ -38,6 +40,7 @@ internal static class NetworkLayout
     public static string Hosts(InstanceSpec spec, string hostName, string address, IEnumerable<string> machine)
     {
         var own = NamesOf(spec).Select(it => (Address: $"{it.Address.ToIPAddress()}", it.Use.Name)).ToList();
+        own.AddRange(spec.Hosts.Select(host => (host.Address.Length > 0 ? host.Address : address, host.Name)));
         if (own.TrueForAll(it => it.Name != hostName) && hostName != "localhost")
             own.Add((address, hostName));
         var names = own.Select(it => it.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);

@@ -208,7 +208,7 @@ internal sealed class NetworkTable
         lock (_gate)
         {
             var published = _networks.Values.OrderBy(network => network.State.Address, StringComparer.Ordinal)
-                .SelectMany(network => network.Published.Select(port => (port, network.Address, network.NodeAddress)));
+                .SelectMany(network => network.Published.Select(port => (port, network.Address, port.Address ?? network.NodeAddress)));
             _firewall.Apply([.. published], _openPorts);
         }
     }
@@ -235,7 +235,8 @@ internal sealed class NetworkTable
         {
             if (network.HoldPorts() is { } taken)
                 throw new InstanceRefusedException(
-                    $"Port {taken.Outside}/{taken.Protocol} is in use on this node. Stop what uses it, or publish another.");
+                    $"Port {taken.Outside}/{taken.Protocol} is in use on this node{(taken.Address is { } one ? $", or the node lacks the address {one}" : "")}. "
+                    + "Stop what uses it, or publish another.");
             network.Connect(stored, links);
             _networks[stored.Start.Spec.Id] = network;
             ApplyRules();

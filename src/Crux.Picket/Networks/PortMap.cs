@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Crux.Picket.Networks;
 
 /// <summary>Tells the ports that an instance has on its node from those on which its program listens. It does no IO.</summary>
@@ -28,23 +30,27 @@ internal static class PortMap
     public static List<PublishedPort> Published(InstanceSpec spec, IDictionary<string, int> assigned) =>
     [
         .. WithLibrary(spec).Where(port => port.HasPublished)
-            .Select(port => new PublishedPort(port.Udp, assigned[port.Name], Inside(spec, assigned, port))),
+            .Select(port => new PublishedPort(port.Udp, assigned[port.Name], Inside(spec, assigned, port), AddressOf(port))),
     ];
 
     /// <summary>The port of the node that templates and DNS list; null if there is none.</summary>
     public static int? Listed(InstanceSpec spec, IDictionary<string, int> assigned) =>
-        spec.Ports.FirstOrDefault(port => port.HasPublished || !spec.PrivateNetwork) is { } first ? assigned[first.Name] : null;
+        spec.Ports.FirstOrDefault(port => port is { HasPublished: true, Address: "" } || !spec.PrivateNetwork) is { } first ? assigned[first.Name] : null;
 
     /// <summary>The port that a connection through the gateway reaches; null if the instance declares none like it.</summary>
     /// <param name="wanted">0 for the first.</param>
     public static int? Reached(InstanceSpec spec, IDictionary<string, int> assigned, int wanted)
     {
         var ports = spec.Ports.Where(port => !port.Udp).ToList();
-        if (wanted > 0 && ports.Exists(port => Inside(spec, assigned, port) == wanted))
+        // The gateway's own port is not the program's.
+        var isOpen = spec is { PrivateNetwork: true, AllPorts: true } && wanted is <= ushort.MaxValue and not NetworkLayout.GatewayPort;
+        if (wanted > 0 && (isOpen || ports.Exists(port => Inside(spec, assigned, port) == wanted)))
             return wanted;
         // A caller can't know a number that the node has chosen.
         return ports is [var first, ..] && (wanted == 0 || first is { Number: 0, Published: 0 }) ? Inside(spec, assigned, first) : null;
     }
+
+    private static IPAddress? AddressOf(PortSpec port) => port.Address.Length > 0 ? IPAddress.Parse(port.Address) : null;
 
     private static IEnumerable<PortSpec> WithLibrary(InstanceSpec spec) =>
         spec.SelfRegistering ? spec.Ports.Append(new PortSpec { Name = Library, Published = 0 }) : spec.Ports;

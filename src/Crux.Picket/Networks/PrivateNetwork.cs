@@ -144,7 +144,7 @@ internal sealed class PrivateNetwork : IDisposable
             _heldPorts.Add(socket);
         try
         {
-            socket.Bind(new IPEndPoint(NodeAddress ?? IPAddress.Any, port.Outside));
+            socket.Bind(new IPEndPoint(port.Address ?? NodeAddress ?? IPAddress.Any, port.Outside));
             // .NET has set it for the bind. With it, others could bind a port on which nobody listens.
             socket.SetRawSocketOption(SocketLevel, ReuseAddress, BitConverter.GetBytes(0));
             return true;

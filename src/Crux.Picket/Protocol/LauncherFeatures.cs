@@ -21,7 +21,8 @@ internal static class LauncherFeatures
     /// <summary>It knows <see cref="VolumeRun"/> and <see cref="VolumeChange"/>.</summary>
     public const string VolumeRuns = "volume-runs";
 
-    public static bool NeedsImageSettings(InstanceSpec spec) => spec.Container is not null || spec.Ulimits.Count > 0;
+    public static bool NeedsImageSettings(InstanceSpec spec) =>
+        spec.Container is not null || spec.Ulimits.Count > 0 || spec.Check is { TimeoutMs: > 0 } or { MaxFailures: > 0 };
 
     /// <summary>What a launcher of this build can do with the rights of this process.</summary>
     /// <param name="isIsolating">Whether it gives instances their own uids and mounts.</param>

@@ -19,6 +19,11 @@ internal static class JobCalendar
     /// <summary>The run that is under way; null if none is.</summary>
     public static JobRun? CurrentOf(JobRecord? record) => record is { Version: Version, Runs: [{ EndedUnixMs: 0 } run, ..] } ? run : null;
 
+    /// <summary>Whether <c>after</c> is met. With <c>rerun on change</c>, the success of another version does not count.</summary>
+    public static bool HasSucceeded(ListedService job, JobRecord? record) => record is { Succeeded: true }
+        && !(job is { Statement: { Schedule: null, Program.RerunsOnChange: true } }
+            && record.Runs is [{ Digest.Length: > 0 } last, ..] && last.Digest != job.Digest + job.FilesDigest);
+
     /// <summary>Whether a run may begin now. One that counts nodes would leave out those that are missing.</summary>
     public static bool MayBegin(ListedService job, Restraint restraint) =>
         restraint != Restraint.StoreInDoubt && (restraint != Restraint.NodesMissing || !job.Statement.CountsNodes);
@@ -42,9 +47,10 @@ internal static class JobCalendar
         var (last, request) = (record.Runs.FirstOrDefault() ?? new(), intent.JobRequests.GetValueOrDefault(job.Name));
         var cause = FindNext() is > 0 and var due && due <= nowUnixMs ? "schedule"
             : request > last.Request ? "operator"
-            : schedule is null && !record.Succeeded && last.Digest != job.Digest + job.FilesDigest ? "apply" : null;
+            : schedule is null && !HasSucceeded(job, record) && last.Digest != job.Digest + job.FilesDigest ? "apply" : null;
         if (cause is null || !mayBegin || CurrentOf(record) is not null)
             return state;
+        record.Succeeded = HasSucceeded(job, record);
         record.Runs.Insert(0, new JobRun { Number = last.Number + 1, Cause = cause, StartedUnixMs = nowUnixMs, Digest = job.Digest + job.FilesDigest, Request = request });
         while (record.Runs.Count > MaxRuns)
             record.Runs.RemoveAt(MaxRuns);

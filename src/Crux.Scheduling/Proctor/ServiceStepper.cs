@@ -206,9 +206,9 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
         foreach (var prerequisite in service.After)
         {
             var name = prerequisite.Service;
-            if (situation.Catalog.Services.GetValueOrDefault(name)?.Requested.IsJob == true)
+            if (situation.Catalog.Services.GetValueOrDefault(name)?.Requested is { IsJob: true } job)
             {
-                if (situation.Intent.Jobs.GetValueOrDefault(name)?.Succeeded == true)
+                if (JobCalendar.HasSucceeded(job, situation.Intent.Jobs.GetValueOrDefault(name)))
                     continue;
                 return $"the job {name} to succeed";
             }
