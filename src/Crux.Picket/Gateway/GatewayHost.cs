@@ -129,7 +129,7 @@ public sealed class GatewayHost : IDisposable
             if (!facts.IsKnown || _retiring.IsCancellationRequested)
                 return false;
             var inside = _launcher.Current.Instances
-                .Where(view => view is { Spec.Beside: null, State: { Network: not null, Phase: not InstancePhase.Stopped } }).ToList();
+                .Where(view => view is { Spec.Beside: null or { OwnNetwork: true }, State: { Network: not null, Phase: not InstancePhase.Stopped } }).ToList();
             _node.Report(facts, await _listeners.UpdateAsync(facts, inside, ServeLocalAsync));
             var uses = inside.SelectMany(view => view.Spec.Uses.Select(use => (UsePorts.CallerOf(view.Spec), use.Service)));
             _preparer.Prepare(facts, uses.Concat(facts.State.HostUses.Select(use => (use.Caller, use.Service))));
