@@ -49,3 +49,17 @@ TEXT
     export DEBIAN_FRONTEND=noninteractive CRUX_TEST_INSTALL=1
     apt-get install -y --no-install-recommends "$@" || { apt-get update -q && apt-get install -y --no-install-recommends "$@"; }
 )
+
+# Sets CRUX_TEST_COMPOSE to a Docker Compose 2 or later, from this machine or else from conda-forge. Debian 12 has only version 1.
+find_compose() {
+    local path own=$PWD/artifacts/docker-compose
+    for path in "${CRUX_TEST_COMPOSE:-}" "$own/bin/docker-compose" "$(command -v docker-compose)" /usr/libexec/docker/cli-plugins/docker-compose; do
+        if [ -x "$path" ] && [[ $("$path" version --short 2>/dev/null) =~ ^v?[2-9]\. ]]; then
+            export CRUX_TEST_COMPOSE=$path
+            return
+        fi
+    done
+    unset CRUX_TEST_COMPOSE
+    command -v micromamba >/dev/null && timeout 120 micromamba create -qy -p "$own" -c conda-forge 'docker-compose>=5' >/dev/null 2>&1 &&
+        export CRUX_TEST_COMPOSE=$own/bin/docker-compose
+}

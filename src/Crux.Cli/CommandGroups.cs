@@ -10,7 +10,7 @@ internal static partial class CommandGroups
 
     private static readonly (string Title, string[] Commands)[] Groups =
     [
-        ("Run programs", ["run", "begat", "publish", "plan", "apply", "update", "delete", "restart", "rebalance", "hold", "job", "khan"]),
+        ("Run programs", ["run", "begat", "publish", "import", "plan", "apply", "update", "delete", "restart", "rebalance", "hold", "job", "khan"]),
         ("Inspect programs", ["ps", "logs", "jobs", "exec", "connect", "why", "whatif", "lists", "muster", "services", "lookup", "health"]),
         ("Set up and secure a flock", ["secret", "flock", "node", "operator", "horde", "trust", "key", "audit"]),
         ("Inspect and troubleshoot a flock", ["status", "doctor", "members", "leader", "boot", "watch", "log"]),

@@ -72,6 +72,7 @@ internal static class CruxCommand
             Placement.RunCommand.Create(terminal, options),
             Placement.PreviewCommands.CreatePlan(terminal, options),
             Placement.ApplyCommand.Create(terminal, options),
+            Compose.ImportCommand.Create(terminal, options),
             Placement.UpdateCommand.Create(terminal, options),
             Placement.HoldCommand.Create(terminal, options),
             Placement.ListsCommand.Create(terminal, options),

@@ -26,8 +26,9 @@ public sealed class ReferenceTests
         ["Crux.Hordes"] = ["Crux.Placement"],
         ["Crux.Overlay"] = ["Crux.Placement"],
         ["Crux.Begat"] = ["Crux.Khan", "Crux.Pastiche"],
+        ["Crux.Compose"] = ["Crux.Khan"],
         ["Crux.Monitoring"] = ["Crux.Hordes"],
-        ["Crux.Cli"] = ["Crux.Begat", "Crux.Monitoring", "Crux.Node", "Crux.Overlay", "Crux.Placement", "Crux.Protos", "Crux.Simulator"],
+        ["Crux.Cli"] = ["Crux.Begat", "Crux.Compose", "Crux.Monitoring", "Crux.Node", "Crux.Overlay", "Crux.Placement", "Crux.Protos", "Crux.Simulator"],
         ["Crux.Daemon"] = ["Crux.Client", "Crux.Monitoring", "Crux.Node", "Crux.Overlay", "Crux.Placement"],
         ["Crux.Testing"] = ["Crux.Client", "Crux.Node", "Crux.Simulator"],
     };

@@ -40,7 +40,8 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
     private async Task<ListArtifact> FetchAsync(string name, string? arch, CancellationToken cancellationToken)
     {
         using var progress = new ProgressLine(client.Run.Terminal);
-        var source = name[0] is '.' or '/' ? Path.Combine(Path.GetDirectoryName(file.Path) ?? "", name) : Skopeo.Scheme + name;
+        var source = file.Archives?.GetValueOrDefault(name)
+            ?? (name[0] is '.' or '/' ? Path.Combine(Path.GetDirectoryName(file.Path) ?? "", name) : Skopeo.Scheme + name);
         if (LocalImage.IsReference(source))
         {
             var artifact = ListFormat.ArtifactOf(LocalImage.Describe(await new Skopeo(source, arch, progress).ReadConfigAsync(cancellationToken), arch).Record);

@@ -56,6 +56,7 @@ internal sealed partial class CruxJson : JsonSerializerContext
         [
             new CruxJson(),
             new Begat.BegatJson(),
+            new Compose.ComposeJson(),
             new Hordes.HordesJson(),
             new Overlay.OverlayJson(),
             new Placement.PlacementJson(),

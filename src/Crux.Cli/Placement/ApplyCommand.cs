@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Crux.Cli.Compose;
+using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Node.Systems;
 using Crux.Placement;
@@ -12,26 +14,31 @@ internal static class ApplyCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var path = UnsetVariable.Refuse(new Argument<string>("FILE") { Description = "A list; its name is the file's, without the extension" });
         var waiting = new Waiting("everything in the list serves", mayForce: true);
-        var command = new TaughtCommand("apply", "Makes a list what should run, in place of the list of the same name.")
+        var command = new TaughtCommand("apply", "Makes a list or a Compose file what should run, in place of the list of the same name.")
         {
-            Arguments = { path },
             Options = { options.AllowStop },
-            Examples = [("crux apply shop.khan --wait", "see 'crux plan' first for what it will change")],
+            Examples = [("crux apply shop.khan --wait", "see 'crux plan' first for what it will change"), ("crux apply compose.yaml --wait", "also sets its secrets")],
         };
+        var project = new ProjectOptions(command, "FILE", "A list, whose name is the file's without the extension; or a Compose file");
+        command.Add(ProjectCommands.SwitchVolumes);
         waiting.AddTo(command);
         OperatorOrders.NeedKey(command, options);
-        command.SetAction(PlacementClient.Action(terminal, options, (client, stop) =>
-            ApplyAsync(client, ListFile.Read(client.Run.Parsed.GetValue(path)!), client.Run.Parsed.GetValue(options.OperatorKey)!, waiting, waiting.IsAsked(client.Run), stop)));
+        command.SetAction(PlacementClient.Action(terminal, options, (client, stop) => project.NamesProject(client.Run)
+            ? ProjectCommands.ApplyAsync(client, options, project.Read(client.Run), waiting, stop)
+            : ApplyAsync(client, ListFile.Read(project.PathIn(client.Run)), client.Run.Parsed.GetValue(options.OperatorKey)!, waiting, waiting.IsAsked(client.Run), stop)));
         return command;
     }
 
-    public static async Task<int> ApplyAsync(PlacementClient client, ListFile file, string keyPath, Waiting waiting, bool waits, CancellationToken cancellationToken)
+    /// <param name="prepare">Runs once the list is resolved, before it is sent.</param>
+    public static async Task<int> ApplyAsync(
+        PlacementClient client, ListFile file, string keyPath, Waiting waiting, bool waits, CancellationToken cancellationToken,
+        Func<ListBody, Task>? prepare = null)
     {
         using var key = OperatorOrders.Read(keyPath);
         var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
         var body = await file.ResolveAsync(client, keyPath, cancellationToken);
+        await (prepare?.Invoke(body) ?? Task.CompletedTask);
         var flockId = $"{flock.Bloc}/{flock.Flock}";
         var document = SignedDocument.Sign(key, ListFormat.Kind, flockId, body.ToByteArray());
         var request = new ApplyRequest

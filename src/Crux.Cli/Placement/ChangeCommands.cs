@@ -10,13 +10,15 @@ internal static class ChangeCommands
 {
     public static Command CreateDelete(Terminal terminal, GlobalOptions options)
     {
-        var list = UnsetVariable.Refuse(new Argument<string>("LIST") { Description = "A name from 'crux lists'" });
         var waiting = new Waiting("its processes have exited");
-        var command = new TaughtCommand("delete", "Deletes a list, and stops what it ran.") { Arguments = { list }, Examples = [("crux delete shop --wait", "what was published stays")] };
+        var command = new TaughtCommand("delete", "Deletes a list, and stops what it ran.") { Examples = [("crux delete shop --wait", "what was published stays")] };
+        var project = new Compose.ProjectOptions(command, "LIST", "A name from 'crux lists', or a Compose file");
         waiting.AddTo(command);
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
         {
-            var name = ListsCommand.NameOf(client.Run.Parsed.GetValue(list)!);
+            var name = project.NamesProject(client.Run, mustExist: true)
+                ? Compose.ProjectList.NameOf(client.Run, project.Read(client.Run))
+                : ListsCommand.NameOf(project.PathIn(client.Run));
             var reply = await client.Calls.DeleteAsync(new NameRequest { Name = name }, client.Options(stop));
             var watched = new StateRequest { List = name, IncludeAbsent = true };
             return await waiting.FinishAsync(

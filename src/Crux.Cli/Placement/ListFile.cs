@@ -19,6 +19,12 @@ internal sealed record ListFile(string Path, string Name, string Text)
 
     public KhanList List { get; } = KhanList.Read(Text);
 
+    /// <summary>For a translated list: shows errors at their place in its source, and ends the command.</summary>
+    public Action<IReadOnlyList<KhanError>>? Refuse { get; init; }
+
+    /// <summary>Images that have just been built: where each is, by the path that the list names.</summary>
+    public IReadOnlyDictionary<string, string>? Archives { get; init; }
+
     /// <summary>Those of its templates and time zones included.</summary>
     public IReadOnlyList<KhanError> Errors => [.. List.Errors, .. Surroundings.Errors];
 
@@ -34,6 +40,7 @@ internal sealed record ListFile(string Path, string Name, string Text)
     {
         if (errors.Count == 0)
             return;
+        Refuse?.Invoke(errors);
         run.Answer(() => new KhanCheckJson([.. errors.Select(error => KhanErrorJson.Of(Path, error))]), _ => WriteErrors(run.Terminal, errors));
         throw new Failure(ExitCode.No, $"{Path} has {PlacementText.Count(errors.Count, "error")}; nothing was changed.");
     }

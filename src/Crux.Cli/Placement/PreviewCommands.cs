@@ -13,10 +13,15 @@ internal static class PreviewCommands
 
     public static Command CreatePlan(Terminal terminal, GlobalOptions options)
     {
-        var path = UnsetVariable.Refuse(new Argument<string>("FILE") { Description = "A list" });
-        var command = new TaughtCommand("plan", "Shows what applying a list would start, replace, move and stop.") { Arguments = { path }, Examples = [("crux plan shop.khan", "exit code 1 if an instance would have no node")] };
+        var command = new TaughtCommand("plan", "Shows what applying a list would start, replace, move and stop.") { Examples = [("crux plan shop.khan", "exit code 1 if an instance would have no node")] };
+        var project = new Compose.ProjectOptions(command, "FILE", "A list, or a Compose file");
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
-            await ShowAsync(client, new PreviewRequest { List = await ListFile.Read(client.Run.Parsed.GetValue(path)!).ResolveAsync(client, keyPath: null, stop) }, stop)));
+        {
+            var list = project.NamesProject(client.Run)
+                ? await Compose.ProjectCommands.PreviewAsync(client, options, project.Read(client.Run), stop)
+                : await ListFile.Read(project.PathIn(client.Run)).ResolveAsync(client, keyPath: null, stop);
+            return await ShowAsync(client, new PreviewRequest { List = list }, stop);
+        }));
         return command;
     }
 

@@ -1,0 +1,5 @@
+namespace Crux.Cli.Compose;
+
+/// <summary>A translated Compose project.</summary>
+/// <param name="List">Null if it was refused.</param>
+internal sealed record ImportJson(string Name, string? List, List<ComposeMessageJson> Messages);

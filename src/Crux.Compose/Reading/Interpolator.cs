@@ -1,0 +1,135 @@
+using System.Text;
+
+namespace Crux.Compose.Reading;
+
+/// <summary>Fills in <c>$NAME</c> and all forms of <c>${NAME}</c> in one value.</summary>
+/// <param name="find">The value of a variable; null if it is not set.</param>
+internal sealed class Interpolator(Node source, Func<string, Node?> find, MessageLog log, Budget budget)
+{
+    private string? _secret;
+    private bool _isMissing;
+
+    /// <summary>A copy of a tree with all its values filled in. Keys stay as they are.</summary>
+    public static Node FillAll(Node node, Func<string, Node?> find, MessageLog log, Budget budget)
+    {
+        if (node.Items is { } items)
+            return node with { Items = items.ConvertAll(item => FillAll(item, find, log, budget)) };
+        if (node.Fields is { } fields)
+            return node.Map(fields.Select(field => (field.Key, (Node?)FillAll(field.Value, find, log, budget))));
+        var filled = node;
+        if (node.Text?.Contains('$', StringComparison.Ordinal) is true)
+            log.Try("", () => filled = new Interpolator(node, find, log, budget).Fill());
+        return filled;
+    }
+
+    public Node Fill()
+    {
+        var text = Expand(source.Text!, depth: 0);
+        var mayStartWithSecret = _secret is not null && source.Text!.Split('=', 2)[0].Contains('$', StringComparison.Ordinal);
+        return source with { Text = text, Secret = _secret, MayStartWithSecret = mayStartWithSecret, IsMissing = _isMissing };
+    }
+
+    private static int NameLength(ReadOnlySpan<char> text)
+    {
+        var length = 0;
+        while (length < text.Length && (char.IsAsciiLetter(text[length]) || text[length] == '_' || (length > 0 && char.IsAsciiDigit(text[length]))))
+            length++;
+        return length;
+    }
+
+    // The brace that matches the one at 'open'; without such a one, the last of the line.
+    private static int FindEnd(string text, int open)
+    {
+        var (depth, last) = (0, -1);
+        for (var at = open; at < text.Length && text[at] != '\n'; at++)
+        {
+            depth += text[at] == '{' ? 1 : text[at] == '}' ? -1 : 0;
+            last = text[at] == '}' ? at : last;
+            if (depth == 0)
+                break;
+        }
+        return last;
+    }
+
+    private string Expand(string text, int depth)
+    {
+        if (depth > Budget.MaxDepth)
+            throw new ComposeException(source.Place, "too large", $"Variables nest more than {Budget.MaxDepth} deep. Use fewer levels.");
+        var result = new StringBuilder();
+        for (var at = 0; at < text.Length; at++)
+        {
+            var next = at + 1 < text.Length ? text[at + 1] : ' ';
+            if (text[at] != '$' || next == '$')
+            {
+                result.Append(text[at]);
+                at += text[at] == '$' ? 1 : 0;
+            }
+            else if (next == '{')
+            {
+                var end = FindEnd(text, at + 1);
+                result.Append(Braced(end < 0 ? throw Malformed() : text[(at + 2)..end], depth));
+                at = end;
+            }
+            else
+            {
+                var length = NameLength(text.AsSpan(at + 1));
+                result.Append(length == 0 ? "$" : Plain(text.Substring(at + 1, length)));
+                at += length;
+            }
+        }
+        return result.ToString();
+    }
+
+    private string Braced(string inside, int depth)
+    {
+        var name = inside[..NameLength(inside)];
+        var rest = inside[name.Length..];
+        if (name.Length > 0 && rest.Length == 0)
+            return Plain(name);
+        var needsText = rest.StartsWith(':');
+        if (name.Length == 0 || (needsText ? rest[1..] : rest) is not [('-' or '+' or '?') and var sign, .. var argument])
+            throw Malformed();
+        var value = find(name) is { } found && !(needsText && found is { Text: "", IsMissing: false }) ? found : null;
+        return (sign, value) switch
+        {
+            ('+', null) => "",
+            ('+', _) or ('-', null) => Expand(argument, depth + 1),
+            (_, null) => Lacking(name, argument),
+            _ => Use(name, value),
+        };
+    }
+
+    private string Plain(string name)
+    {
+        if (find(name) is { } value)
+            return Use(name, value);
+        // In the value of a secret, what follows a $ may be the rest of the password.
+        var shown = source.Secret is null ? $"The variable {name}" : $"A variable in the value of {source.Secret}";
+        log.Add(MessageKind.Note, source.Place, "", "unset variable", $"{shown} is not set, so it is empty. Set it, or write $$ for a literal $.");
+        return "";
+    }
+
+    private string Use(string name, Node value)
+    {
+        budget.Spend(source.Place, 0, value.Text!.Length);
+        _secret ??= value.Secret is not null || SecretWords.IsSecret(name, value.Text) ? name : null;
+        _isMissing |= value.IsMissing;
+        return value.Text;
+    }
+
+    // A secret can be set in the flock instead.
+    private string Lacking(string name, string reason)
+    {
+        if (!SecretWords.IsSecretName(name))
+        {
+            var why = reason.Length > 0 ? $" ({reason})" : "";
+            throw new ComposeException(source.Place, "required variable", $"The variable {name} needs a value{why}. Set it in .env or in the environment.");
+        }
+        _secret = name;
+        _isMissing = true;
+        return "";
+    }
+
+    private ComposeException Malformed() =>
+        new(source.Place, "invalid variable", "A variable here is malformed. Write ${NAME} or ${NAME:-default}, or $$ for a literal $.");
+}

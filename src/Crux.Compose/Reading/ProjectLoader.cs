@@ -1,0 +1,158 @@
+namespace Crux.Compose.Reading;
+
+/// <summary>Reads all files of a project in the order of Compose: variables, long forms, <c>extends</c>, <c>include</c>, merging, profiles.</summary>
+internal sealed class ProjectLoader
+{
+    private const string NameVariable = "COMPOSE_PROJECT_NAME";
+
+    private static readonly string[] Kinds = ["services", "volumes", "networks", "secrets", "configs"];
+
+    private readonly ComposeOptions _options;
+    private readonly MessageLog _log = new();
+    private readonly Budget _budget = new();
+    private readonly SourceFiles _sources;
+    private readonly Place _start;
+    private string _name = "";
+
+    public ProjectLoader(ComposeOptions options, IProjectFiles files)
+    {
+        _options = options;
+        _sources = new(files, _log, _budget);
+        _start = new(options.Files[0], 1);
+    }
+
+    public ComposeProject Load()
+    {
+        var root = new Node(_start).Map();
+        _log.Try("", () =>
+        {
+            var folder = Path.GetDirectoryName(_start.File)!;
+            var outer = new Scope(folder, name => _options.Variable(name) is { } text ? new Node(_start) { Text = text } : null, []);
+            var scope = WithVariables(outer, _options.EnvFiles, _start);
+            var paths = FindPaths();
+            _name = FindName(paths, scope);
+            root = ReadProject(paths, _start, scope with { Find = name => name == NameVariable ? new Node(_start) { Text = _name } : scope.Find(name) });
+            KeepEnabled(root, _options.Profiles.Count > 0 ? _options.Profiles : scope.Find("COMPOSE_PROFILES")?.Text!.Split(',') ?? []);
+            new Resolver(_sources, scope, _log).Resolve(root);
+        });
+        return new(_name, _start.File, root, _log, _sources.SecretValues);
+    }
+
+    private static string Normal(string name) =>
+        string.Concat(name.ToLowerInvariant().Where(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')).TrimStart('-', '_');
+
+    private List<string> FindPaths()
+    {
+        if (_options is not { AddsOverride: true, Files: [var only] } || !ComposeOptions.DefaultNames.Contains(Path.GetFileName(only)))
+            return [.. _options.Files];
+        string[] names = ["compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml"];
+        if (names.Select(name => Path.Join(Path.GetDirectoryName(only), name)).FirstOrDefault(_sources.Exists) is not { } found)
+            return [only];
+        _log.Add(MessageKind.Note, new(found, 1), "", "override", $"This file is read too. To leave it out, write: -f {Path.GetFileName(only)}");
+        return [only, found];
+    }
+
+    private Scope WithVariables(Scope outer, IReadOnlyList<string> paths, Place at)
+    {
+        var values = new OrderedDictionary<string, Node>();
+        foreach (var path in paths.Count > 0 ? paths : new[] { Path.Join(outer.Folder, ".env") }.Where(_sources.Exists))
+            _sources.ReadVariables(path, at, outer.Find, values);
+        return outer with { Find = name => outer.Find(name) ?? values.GetValueOrDefault(name) };
+    }
+
+    private string FindName(List<string> paths, Scope scope)
+    {
+        var written = paths.SelectMany(path => _sources.ReadYaml(path, _start)).Select(document => document["name"]).LastOrDefault(it => it is not null);
+        string?[] choices =
+        [
+            _options.ProjectName, scope.Find(NameVariable)?.Text,
+            written is null ? null : Interpolator.FillAll(written, scope.Find, _log, _budget).Text, Path.GetFileName(scope.Folder),
+        ];
+        return choices.Select(choice => Normal(choice ?? "")).FirstOrDefault(name => name.Length > 0)
+            ?? throw new ComposeException(_start, "name", "The folder's name can't be the project's. Add a line 'name: shop', or use --project-name.");
+    }
+
+    private void KeepEnabled(Node root, IReadOnlyList<string> enabled)
+    {
+        foreach (var (name, service) in root["services"]?.Fields!.ToList() ?? [])
+        {
+            var profiles = service["profiles"]?.AsList("profiles").ConvertAll(profile => profile.AsText("profiles")) ?? [];
+            if (profiles.Count == 0 || enabled.Any(profile => profile == "*" || profiles.Contains(profile.Trim())))
+                continue;
+            root["services"]!.Fields!.Remove(name);
+            _log.Add(MessageKind.Note, service.Place, name, "profiles", $"It is left out. To run it, add: --profile {profiles[0]}");
+        }
+    }
+
+    private Node ReadProject(IEnumerable<string> paths, Place at, Scope scope)
+    {
+        var root = new Node(_start).Map();
+        foreach (var path in paths)
+        {
+            foreach (var document in ReadFile(path, at, scope))
+            {
+                var extended = new Dictionary<string, Node>();
+                foreach (var name in document["services"]?.Fields!.Keys.ToList() ?? [])
+                    _log.Try(name, () => extended[name] = Extend(document, name, path, at, scope));
+                foreach (var (name, service) in extended)
+                    document["services"]!.Fields![name] = service;
+                foreach (var entry in document["include"]?.AsList("include") ?? [])
+                    _log.Try("", () => Include(document, entry, scope.Enter(path, entry.Place, "include")));
+                document.Fields!.Remove("include");
+                root = Merger.Merge(root, document, "") ?? root;
+            }
+        }
+        return root;
+    }
+
+    private List<Node> ReadFile(string path, Place at, Scope scope) => _sources.ReadYaml(path, at).FindAll(it => !it.IsNull).ConvertAll(written =>
+    {
+        if (written.Fields is null)
+            throw new ComposeException(written.Place, "not a Compose file", "This is not a Compose file, which has a line 'services:'.");
+        var document = Interpolator.FillAll(written, scope.Find, _log, _budget);
+        FormsOf(scope).Rewrite(document);
+        return document;
+    });
+
+    private LongForms FormsOf(Scope scope) => new(scope.Folder, _options.Variable("HOME") ?? "/", _log, _budget);
+
+    private Node Extend(Node document, string name, string path, Place at, Scope scope)
+    {
+        var service = document["services"]?.Fields!.GetValueOrDefault(name)
+            ?? throw new ComposeException(at, "extends", $"{Path.GetFileName(path)} has no service '{name}'. Correct 'extends'.");
+        if (service["extends"] is not { } extends)
+            return service;
+        var inner = scope.Enter($"{path}#{name}", extends.Place, "extends");
+        var baseName = extends["service"]?.Text ?? throw extends.Wrong("extends", "a name, or a map with 'service'");
+        if (extends["file"]?.Text is { } file)
+        {
+            inner = inner with { Folder = Path.GetDirectoryName(file) ?? "/" };
+            document = ReadFile(file, extends.Place, inner).LastOrDefault() ?? extends.Map();
+            path = file;
+        }
+        var basis = _budget.Copy(Extend(document, baseName, path, extends.Place, inner), extends.Place);
+        var merged = (Merger.Merge(basis, service.Copy(), "/services/*") ?? service.Map()) with { Place = service.Place };
+        merged.Fields!.Remove("extends");
+        return merged;
+    }
+
+    private void Include(Node document, Node entry, Scope scope)
+    {
+        var forms = FormsOf(scope);
+        var paths = PathsOf(entry.Text is null ? entry["path"] : entry);
+        if (paths.Count == 0)
+            throw entry.Wrong("include", "a list of paths, or of maps with 'path'");
+        var folder = PathsOf(entry["project_directory"]).FirstOrDefault() ?? Path.GetDirectoryName(paths[0]) ?? "/";
+        var inner = WithVariables(scope with { Folder = folder }, PathsOf(entry["env_file"]), entry.Place);
+        var included = ReadProject(paths, entry.Place, inner);
+        new Resolver(_sources, inner, _log).Inherit(included);
+        foreach (var kind in Kinds.Where(kind => included[kind] is not null))
+        {
+            // What the including file says about the same name overrides it.
+            document.Fields![kind] = Merger.Merge(included[kind], document[kind] ?? entry.Map(), $"/{kind}") ?? entry.Map();
+        }
+
+        List<string> PathsOf(Node? value) =>
+            value is null ? [] : LongForms.ListOf(value).AsList("include").ConvertAll(path => forms.Absolute(path, "include").Text!);
+    }
+}

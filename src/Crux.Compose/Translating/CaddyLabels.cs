@@ -1,0 +1,41 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Crux.Compose.Reading;
+
+namespace Crux.Compose.Translating;
+
+/// <summary>Reads the sites of caddy-docker-proxy's labels.</summary>
+internal static class CaddyLabels
+{
+    private static readonly Regex Key = new(@"^(caddy(?:_[0-9]+)?)(?:\.(?:[0-9]+_)?(.+))?\z");
+    private static readonly Regex Upstreams = new(@"^\{\{ *upstreams(?: +http)?(?: +([0-9]{1,5}))? *\}\}\z");
+
+    public static bool Has(string key) => Key.IsMatch(key);
+
+    public static List<(Node At, string Address, int? Port)> Read(Statement statement, OrderedDictionary<string, Node> labels)
+    {
+        var routes = new List<(Node, string, int?)>();
+        foreach (var (key, value) in labels.Where(label => Has(label.Key)))
+        {
+            var parts = Key.Match(key).Groups;
+            var directive = parts[2].Value.Split('.')[0];
+            if (directive is "tls" or "encode" or "header" or "log" or "email")
+            {
+                statement.Note(value, "Caddy label", $"The label {key} is ignored.");
+            }
+            else if (parts[2].Value == "reverse_proxy" && Upstreams.Match(value.Text ?? "") is { Success: true } upstreams
+                && labels.GetValueOrDefault(parts[1].Value) is { } site)
+            {
+                var port = upstreams.Groups[1].Success ? int.Parse(upstreams.Groups[1].Value, CultureInfo.InvariantCulture) : 80;
+                var hosts = site.AsPlain("labels").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
+                routes.AddRange(hosts.Select(host => (site, host.Replace("https://", "", StringComparison.Ordinal), (int?)port)));
+            }
+            else if (directive.Length > 0)
+            {
+                statement.Refuse(value, "Caddy label", $"{key} has no counterpart: a route only passes a host's requests on, as "
+                    + "'reverse_proxy: {{upstreams PORT}}' does. Remove it, or keep a proxy in front of the service.");
+            }
+        }
+        return routes;
+    }
+}

@@ -1,0 +1,117 @@
+using Crux.Compose.Reading;
+
+namespace Crux.Compose.Translating;
+
+/// <summary>Translates <c>healthcheck</c>, <c>restart</c> and how a service is stopped.</summary>
+internal static class HealthTranslator
+{
+    private const long DefaultMs = 30_000, MinIntervalMs = 100, MinTimeoutMs = 1_000, MaxTimeoutMs = 60_000, HourMs = 3_600_000;
+    private const int DefaultRetries = 3, MaxRetries = 1_000;
+
+    public static void Translate(Statement statement)
+    {
+        statement.With("healthcheck", check => Check(statement, check));
+        statement.Try(() => Restart(statement));
+        statement.Try(() => Stop(statement));
+    }
+
+    private static void Check(Statement statement, Node check)
+    {
+        var test = check.Take("test")?.AsList("test") ?? [];
+        var isOff = check.Take("disable")?.AsFlag("disable") is true || test is [{ Text: "NONE" }, ..];
+        // Failures never count before the first check has passed, and until then it runs every second.
+        check.Take("start_period");
+        check.Take("start_interval");
+        if (isOff || statement.IsJob)
+        {
+            statement.Service.TakeAll("healthcheck");
+            statement.Add(check, "check none", isOff ? "" : "a job has no health check");
+            return;
+        }
+        var interval = check.Take("interval") is { } given ? Time(statement, given, "interval", MinIntervalMs, HourMs) : null;
+        if (test.Count == 0)
+        {
+            statement.Add(check, interval is null ? "check image" : $"check image every {interval}");
+            if ((check.Take("timeout") ?? check["retries"]) is not null)
+                statement.Note(check, "healthcheck", "Without 'test', the image's own timeout and retries hold.");
+            check.Take("retries");
+            return;
+        }
+        var timeout = check.Take("timeout") is { } limit ? Time(statement, limit, "timeout", MinTimeoutMs, MaxTimeoutMs) : null;
+        var retries = check.Take("retries") is { } count && Units.Whole(count, "retries") is > 0 and var number ? number : DefaultRetries;
+        var usual = Units.DurationText(DefaultMs);
+        var command = CommandText.Of(statement, CommandOf(statement, check, test), "healthcheck", "COMPOSE_CHECK");
+        statement.Add(check, $"check exec {command} every {interval ?? usual} timeout {timeout ?? usual} failures {Math.Min(retries, MaxRetries)}");
+    }
+
+    private static List<Node> CommandOf(Statement statement, Node check, List<Node> test)
+    {
+        Node[] shell = [check.With("/bin/sh"), check.With("-c")];
+        if (test is [{ Text: "CMD-SHELL" }, var script, ..])
+            return [.. shell, script];
+        if (test is not [{ Text: "CMD" }, _, ..])
+            throw check.Wrong("test", "a string, or a list that starts with CMD, CMD-SHELL or NONE");
+        if (test.Find(word => word.Secret is not null) is not { } secret)
+            return test[1..];
+        statement.Note(check, "healthcheck", "The check holds a secret, so it is passed to /bin/sh in the environment. The image needs that shell.");
+        return [.. shell, secret.With(string.Join(' ', test.Skip(1).Select(word => CommandText.Quote(word.AsText("test")))))];
+    }
+
+    // Null for 0, which stands for the default.
+    private static string? Time(Statement statement, Node value, string key, long minMs, long maxMs)
+    {
+        var given = Units.Milliseconds(value, key);
+        var text = Units.DurationText(Math.Clamp(given, minMs, maxMs));
+        if (given > 0 && (given < minMs || given > maxMs))
+            statement.Note(value, key, $"'{key}' becomes {text}, the nearest that Crux allows.");
+        return given > 0 ? text : null;
+    }
+
+    private static void Restart(Statement statement)
+    {
+        var policy = statement.Service["deploy"]?.Take("restart_policy");
+        var own = statement.Service.Take("restart");
+        var rule = policy is null ? own : policy.Take("condition") ?? policy.With("any");
+        var parts = rule?.AsText("restart").Split(':', 2) ?? [""];
+        var attempts = policy?.Take("max_attempts") ?? (parts is [_, var count] ? rule!.With(count) : null);
+        var setting = parts[0] switch
+        {
+            "always" or "unless-stopped" or "any" => "always",
+            "no" or "none" or "false" => "never",
+            "on-failure" or "" => "on-failure",
+            _ => throw rule!.Wrong("restart", "no, always, on-failure or unless-stopped"),
+        };
+        var at = rule ?? statement.Service;
+        if (statement.IsJob)
+        {
+            statement.Add(at, "rerun on change");
+            if (parts[0] != "" && setting != "never")
+                statement.Add(at, $"retry {(attempts is null ? MaxRetries : Math.Min(Units.Whole(attempts, "restart"), MaxRetries))}");
+            return;
+        }
+        if (setting != "always")
+            statement.Add(at, $"restart {setting}", parts[0] == "" ? "Compose would not restart it" : "");
+        if (attempts is not null)
+            statement.Note(attempts, "restart attempts", "The number of restarts has no limit. Crux waits longer after each crash.");
+    }
+
+    private static void Stop(Statement statement)
+    {
+        var (signal, grace) = (statement.Service.Take("stop_signal"), statement.Service.Take("stop_grace_period"));
+        var name = signal is null ? null : signal.AsPlain("stop_signal").ToUpperInvariant() switch
+        {
+            "1" => "HUP",
+            "2" => "INT",
+            "3" => "QUIT",
+            "15" => "TERM",
+            "9" or "KILL" or "SIGKILL" => "KILL",
+            var word when word.Length > 0 && word.All(char.IsAsciiLetterOrDigit) => word.StartsWith("SIG", StringComparison.Ordinal) ? word[3..] : word,
+            _ => throw signal.Wrong("stop_signal", "one of SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGWINCH and SIGKILL"),
+        };
+        var within = grace is null ? "" : $" within {Time(statement, grace, "stop_grace_period", 1, HourMs) ?? "1ms"}";
+        if (name == "KILL")
+            statement.Add(signal!, "stop within 1ms");
+        else if ((signal ?? grace) is { } at)
+            statement.Add(at, $"stop{(name is null ? "" : $" signal {name}")}{within}");
+    }
+}

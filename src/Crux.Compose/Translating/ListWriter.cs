@@ -1,0 +1,77 @@
+using System.Text;
+
+namespace Crux.Compose.Translating;
+
+/// <summary>Writes the statements in the order of the Compose file, and remembers where each line comes from.</summary>
+internal sealed class ListWriter
+{
+    private const int CommentWidth = 110;
+
+    private readonly StringBuilder _text = new();
+
+    public ListWriter(ComposeProject project, IEnumerable<Statement> statements)
+    {
+        var start = new Place(project.File, 1);
+        Comment($"From {Path.GetFileName(project.File)}. Keep it in that folder as {Names.OfProject(project.Name)}.khan.", start, "");
+        foreach (var statement in statements)
+        {
+            var place = statement.Service.Place;
+            Write("", place, statement.Name);
+            Write($"{HeadOf(statement)} {{", place, statement.Name);
+            foreach (var (code, comment, from) in statement.Lines)
+            {
+                if (code.Length == 0)
+                    Comment(comment, from, statement.Name);
+                else
+                    Write(comment.Length == 0 ? code : $"{code} # {MessageLog.Printable(comment)}", from, statement.Name);
+            }
+            Write("}", place, statement.Name);
+        }
+        // For an error at the end of the text.
+        Origins.Add((start, ""));
+    }
+
+    public string Text => _text.ToString();
+
+    public List<(Place Place, string Service)> Origins { get; } = [];
+
+    private static string HeadOf(Statement statement)
+    {
+        var where = string.Join(" and ", statement.Conditions.Distinct());
+        string[] parts =
+        [
+            statement.IsJob ? "once" : "run",
+            statement.Api,
+            statement.Count is null ? $"on {(where.Length > 0 ? where : "all")}" : statement.Count == 1 ? "" : $"x{statement.Count}",
+            statement.Count is not null && where.Length > 0 ? $"where {where}" : "",
+            statement.Main is { } main ? $"beside {main.Api}" : "",
+            .. statement.Clauses,
+            statement.After.Count > 0 ? $"after {string.Join(", ", statement.After.Select(other => other.Api))}" : "",
+        ];
+        return string.Join(' ', parts.Where(part => part.Length > 0));
+    }
+
+    private void Comment(string text, Place place, string service)
+    {
+        var line = "#";
+        foreach (var word in MessageLog.Printable(text).Split(' '))
+        {
+            if (line.Length > 1 && line.Length + word.Length > CommentWidth)
+            {
+                Write(line, place, service);
+                line = "#";
+            }
+            line += $" {word}";
+        }
+        Write(line, place, service);
+    }
+
+    private void Write(string line, Place place, string service)
+    {
+        // Whatever a Compose file says stays within its line, so it can add no statement.
+        if (line.AsSpan().ContainsAny('\n', '\r'))
+            throw new InvalidOperationException("A line of a list holds a line break.");
+        _text.Append(line).Append('\n');
+        Origins.Add((place, service));
+    }
+}

@@ -1,0 +1,116 @@
+using System.Net;
+using System.Net.Sockets;
+using Crux.Compose.Reading;
+using Crux.Khan;
+
+namespace Crux.Compose.Translating;
+
+/// <summary>Translates networks into names: each service gets a <c>uses</c> line for each name on the networks that it is in.</summary>
+internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, Statement> statements)
+{
+    private readonly List<(Statement Service, string Network, List<string> Aliases)> _members = [];
+
+    /// <summary>Call it for all services before <see cref="Translate"/>.</summary>
+    public void Read(Statement statement)
+    {
+        statement.With("network_mode", mode => ReadMode(statement, mode));
+        if (statement.Service["network_mode"]?.Text is not (null or "" or "bridge" or "default"))
+        {
+            if (statement.Service.TakeAll("networks") is { Fields.Count: > 0 } both)
+                statement.Refuse(both, "networks", "'networks' can't go with 'network_mode'. Remove one of them.");
+            return;
+        }
+        var networks = statement.Service.Take("networks") is { Fields.Count: > 0 } given ? given : statement.Service.Map(("default", statement.Service.Map()));
+        foreach (var (name, settings) in networks.Fields!)
+        {
+            settings.IsTaken = true;
+            if (name != "default" && root["networks"]?.Fields?.ContainsKey(name) is not true)
+                statement.Refuse(settings, "unknown network", $"The project declares no network '{name}'. Add it below the top-level 'networks:'.");
+            var aliases = settings.Take("aliases")?.AsList("aliases").ConvertAll(alias => alias.AsPlain("aliases")) ?? [];
+            _members.Add((statement, name, aliases));
+        }
+    }
+
+    public void Translate(Statement statement)
+    {
+        var service = statement.Service;
+        if (statement.IsOnHostNetwork || statement.NetworkOwner != statement)
+        {
+            service.Take("container_name");
+            foreach (var key in new[] { "hostname", "links", "extra_hosts" }.Where(key => service.TakeAll(key) is not null))
+                statement.Note(service[key]!, key, $"'{key}' is ignored, because the service has no network of its own.");
+            return;
+        }
+        statement.Add(service, "network private");
+        var networks = _members.Where(member => member.Service == statement).Select(member => member.Network).ToList();
+        if (networks.TrueForAll(name => root["networks"]?[name]?["internal"]?.AsFlag("internal") is true))
+            statement.Add(service, "outbound off");
+        var taken = new HashSet<string>(["localhost", ""], StringComparer.OrdinalIgnoreCase);
+        statement.With("hostname", name =>
+        {
+            if (taken.Add(name.AsPlain("hostname")))
+                statement.Add(name, $"hostname {name.AsString("hostname")}");
+        });
+        statement.WithEach("extra_hosts", host => ExtraHost(statement, host, taken));
+        // Its own names lead straight to it, also before it serves, which a health check needs.
+        foreach (var name in NamesOf(statement, networks).Where(taken.Add))
+            statement.Add(service, $"host {KhanText.Quote(name)}");
+        statement.WithEach("links", link =>
+        {
+            var parts = link.AsPlain("links").Split(':', 2);
+            var other = OrderTranslator.Find(statements, parts[0], link, "links");
+            if (!statement.After.Contains(other) && other.Count != 0)
+                statement.After.Add(other);
+            if (taken.Add(parts[^1]))
+                statement.Add(link, $"uses {other.Api} as {Word(parts[^1])}");
+        });
+        var peers = _members.Where(member => networks.Contains(member.Network)).Select(member => member.Service).Distinct();
+        foreach (var peer in peers.Where(peer => peer != statement && !peer.IsJob))
+        {
+            foreach (var name in NamesOf(peer, networks).Where(taken.Add))
+                statement.Add(service, $"uses {peer.Api} as {Word(name)}");
+        }
+    }
+
+    private static string Word(string name) =>
+        char.IsAsciiLetter(name[0]) && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.') ? name : KhanText.Quote(name);
+
+    private static void ExtraHost(Statement statement, Node host, HashSet<string> taken)
+    {
+        var parts = host.AsPlain("extra_hosts").Split('=', 2);
+        if (parts[1] == "host-gateway")
+            statement.Note(host, "host-gateway", $"'{parts[0]}' is left out: a private instance can't connect to its node. Run that program with Crux too.");
+        else if (!IPAddress.TryParse(parts[1], out var address))
+            throw host.Wrong("extra_hosts", "a list of NAME=ADDRESS");
+        else if (address.AddressFamily != AddressFamily.InterNetwork)
+            statement.Note(host, "extra_hosts", $"{parts[1]} is left out: a private network has no IPv6.");
+        else if (taken.Add(parts[0]))
+            statement.Add(host, $"host {KhanText.Quote(parts[0])} = \"{address}\"");
+    }
+
+    private IEnumerable<string> NamesOf(Statement statement, List<string> networks) =>
+    [
+        statement.Name,
+        .. new[] { statement.Service.Take("container_name"), statement.Service["hostname"] }.Where(name => name is { Secret: null, Text: not null })
+            .Select(name => name!.Text!.TrimStart('/')),
+        .. _members.Where(member => member.Service == statement && networks.Contains(member.Network)).SelectMany(member => member.Aliases),
+    ];
+
+    private void ReadMode(Statement statement, Node mode)
+    {
+        switch (mode.AsPlain("network_mode").Split(':', 2))
+        {
+            case ["host"]:
+                statement.Note(mode, "network_mode", "It shares its node's network, and has no names of other services. For a port below 1024, "
+                    + "run on the node: sysctl net.ipv4.ip_unprivileged_port_start=PORT");
+                break;
+            case ["service", var name]:
+                statement.NetworkOwner = OrderTranslator.Find(statements, name, mode, "network_mode");
+                break;
+            case ["none" or "bridge" or "default" or ""]:
+                break;
+            default:
+                throw new ComposeException(mode.Place, "network_mode", "Crux knows no container or network outside the project. Write host, none or service:NAME.");
+        }
+    }
+}

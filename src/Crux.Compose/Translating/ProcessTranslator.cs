@@ -1,0 +1,38 @@
+using Crux.Compose.Reading;
+
+namespace Crux.Compose.Translating;
+
+/// <summary>Translates the command, its user and its directory.</summary>
+internal static class ProcessTranslator
+{
+    private const string Script = "COMPOSE_COMMAND";
+
+    public static void Translate(Statement statement)
+    {
+        statement.Try(() => Command(statement));
+        foreach (var (key, setting) in new[] { ("user", "user"), ("working_dir", "workdir") })
+        {
+            statement.With(key, value =>
+            {
+                if (value.AsText(key) is not ("" or ":"))
+                    statement.Add(value, $"{setting} {value.AsString(key)}");
+            });
+        }
+    }
+
+    private static void Command(Statement statement)
+    {
+        var (entrypoint, command) = (statement.Service.Take("entrypoint"), statement.Service.Take("command"));
+        var arguments = command?.AsList("command") ?? [];
+        if (entrypoint is null)
+        {
+            if (arguments.Count > 0)
+                statement.Add(command!, $"args {CommandText.Of(statement, arguments, "command", Script)}");
+            return;
+        }
+        List<Node> words = [.. entrypoint.AsList("entrypoint") is [{ Text: "" }] ? [] : entrypoint.Items!, .. arguments];
+        if (words.Count == 0)
+            throw new ComposeException(entrypoint.Place, "entrypoint", "With an empty 'entrypoint' it needs a 'command'. Add one.");
+        statement.Add(entrypoint, $"exec {CommandText.Of(statement, words, arguments.Count > 0 ? "command" : "entrypoint", Script)}");
+    }
+}

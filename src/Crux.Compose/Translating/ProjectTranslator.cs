@@ -1,0 +1,89 @@
+using Crux.Compose.Reading;
+using Crux.Khan;
+
+namespace Crux.Compose.Translating;
+
+/// <summary>Runs all translators over a project, and lets khan check the result.</summary>
+internal sealed class ProjectTranslator(ComposeProject project, IProjectFiles files, Func<string, string, bool> isPending)
+{
+    /// <summary>Each service has a name for each other one, and a private network holds 250 names.</summary>
+    private const int MaxServices = 250;
+
+    private readonly MessageLog _log = project.Log;
+    private readonly OrderedDictionary<string, Statement> _statements = [];
+    private readonly List<ImageBuild> _builds = [];
+
+    public Translation Translate()
+    {
+        var name = Names.OfProject(project.Name);
+        // If a whole file could not be read, there is nothing more to say.
+        if (project.Root.Fields!.Count > 0 || !_log.HasErrors)
+            _log.Try("", TranslateServices);
+        var writer = new ListWriter(project, _statements.Values);
+        foreach (var error in KhanList.Read(writer.Text).Errors)
+        {
+            var (place, service) = writer.Origins[error.Line - 1];
+            _log.Add(MessageKind.Error, place, service, "beyond khan", $"A list can't say this. {error.Message} {error.Suggestion}");
+        }
+        List<Message> messages = [.. _log.All.OrderBy(it => it.Place.File, StringComparer.Ordinal).ThenBy(it => it.Place.Line)];
+        return _log.HasErrors ? new(name, "", messages) : new(name, KhanFormatter.Format(writer.Text), messages)
+        {
+            Secrets = [.. _statements.Values.SelectMany(statement => statement.Secrets)],
+            Builds = _builds,
+            Origins = writer.Origins,
+        };
+    }
+
+    private void TranslateServices()
+    {
+        var root = project.Root;
+        var services = root.Take("services")?.Fields ?? [];
+        if (services.Count == 0)
+            throw new ComposeException(root.Place, "no services", "The project has no service to run. Add one below 'services:', or turn a profile on.");
+        if (services.Count > MaxServices)
+            throw new ComposeException(root.Place, "too large", $"A project has at most {MaxServices} services. Split it.");
+        foreach (var (name, service) in services)
+            _log.Try(name, () => Declare(name, service));
+        var order = new OrderTranslator(_statements);
+        var networks = new NetworkTranslator(root, _statements);
+        var storage = new StorageTranslator(project, files, _statements);
+        Each(DeployTranslator.ReadCount);
+        Each(order.Read);
+        Each(networks.Read);
+        Each(storage.Read);
+        storage.Decide();
+        new Colocation(_statements.Values, storage.Volumes).Group();
+        Each(statement => _builds.AddRange(ImageTranslator.Translate(statement, project)));
+        Each(ProcessTranslator.Translate);
+        Each(networks.Translate);
+        Each(PortTranslator.Translate);
+        Each(RouteTranslator.Translate);
+        Each(EnvironmentTranslator.Translate);
+        Each(storage.Translate);
+        Each(new GrantTranslator(project, files).Translate);
+        Each(ContainerTranslator.Translate);
+        Each(HealthTranslator.Translate);
+        Each(DeployTranslator.Translate);
+        Each(KhanExtension.Translate);
+        Each(UnreadKeys.Report);
+        UnreadKeys.ReportProject(root, _log);
+    }
+
+    private void Declare(string name, Node service)
+    {
+        service.IsTaken = true;
+        _ = service.AsMap(name);
+        if (name.Length == 0 || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
+            throw new ComposeException(service.Place, "name", "The name of a service needs letters, digits, '-', '_' or '.'. Rename it.");
+        var api = Names.OfService(project.Name, name);
+        if (_statements.Values.FirstOrDefault(other => other.Api == api) is { } twin)
+            throw new ComposeException(service.Place, "name", $"It would be called {api}, and so would '{twin.Name}'. Rename one of them.");
+        _statements[name] = new(name, api, service, _log, key => isPending(api, key));
+    }
+
+    private void Each(Action<Statement> translate)
+    {
+        foreach (var statement in _statements.Values)
+            statement.Try(() => translate(statement));
+    }
+}

@@ -1,0 +1,100 @@
+using System.Text;
+using Crux.Compose.Reading;
+
+namespace Crux.Compose.Translating;
+
+/// <summary>The statement that one service becomes, while it is being written.</summary>
+/// <param name="name">In the Compose file.</param>
+/// <param name="isPending">Whether a secret, by its key, is to be written as a placeholder.</param>
+internal sealed class Statement(string name, string api, Node service, MessageLog log, Func<string, bool> isPending)
+{
+    /// <summary>The limits of a manifest.</summary>
+    public const int MaxSecrets = 64, MaxSecretBytes = 32 << 10;
+
+    public string Name => name;
+
+    public string Api => api;
+
+    public Node Service => service;
+
+    public bool IsJob { get; set; }
+
+    /// <summary>How many instances it has; null for one on each node.</summary>
+    public int? Count { get; set; } = 1;
+
+    /// <summary>The service beside which it runs.</summary>
+    public Statement? Main { get; set; }
+
+    /// <summary>The service in whose network it is; itself, unless it has <c>network_mode: service:…</c>.</summary>
+    public Statement NetworkOwner { get => field ?? this; set; }
+
+    public bool IsOnHostNetwork => NetworkOwner.Service["network_mode"]?.Text == "host";
+
+    public List<Statement> After { get; } = [];
+
+    /// <summary>What nodes must meet.</summary>
+    public List<string> Conditions { get; } = [];
+
+    /// <summary>Further clauses of its first line.</summary>
+    public List<string> Clauses { get; } = [];
+
+    /// <summary>Its block. A line without code is a comment.</summary>
+    public List<(string Code, string Comment, Place Place)> Lines { get; } = [];
+
+    public List<ServiceSecret> Secrets { get; } = [];
+
+    /// <summary>The names of its TCP ports, by number.</summary>
+    public OrderedDictionary<int, string> Ports { get; } = [];
+
+    public void Add(Node from, string code, string comment = "") => Lines.Add((code, comment, from.Place));
+
+    public void Note(Node at, string topic, string text) => Tell(MessageKind.Note, at, topic, text);
+
+    public void Todo(Node at, string topic, string text) => Tell(MessageKind.Todo, at, topic, text);
+
+    public void Refuse(Node at, string topic, string text) => log.Add(MessageKind.Error, at.Place, name, topic, text);
+
+    public void Try(Action step) => log.Try(name, step);
+
+    /// <summary>Translates a key of the service, if it has that. A problem does not stop the others.</summary>
+    public void With(string key, Action<Node> translate) => With(service, key, translate);
+
+    public void With(Node? map, string key, Action<Node> translate)
+    {
+        if (map?.Take(key) is { } value && !log.Try(name, () => translate(value)))
+            map.TakeAll(key);
+    }
+
+    /// <summary>The same for each item of a list.</summary>
+    public void WithEach(string key, Action<Node> translate) => With(key, list =>
+    {
+        foreach (var item in list.AsList(key).Where(item => !log.Try(name, () => translate(item))))
+            item.Fields?.Keys.ToList().ForEach(inner => item.TakeAll(inner));
+    });
+
+    /// <summary>Keeps a value out of the list, and returns the string that reads it.</summary>
+    /// <param name="value">Null if the operator must set it.</param>
+    public string AddSecret(Node at, string wanted, string? value)
+    {
+        if (Secrets.Count == MaxSecrets || Encoding.UTF8.GetByteCount(value ?? "") > MaxSecretBytes)
+        {
+            var text = $"A service has at most {MaxSecrets} secrets, each of up to {MaxSecretBytes >> 10} KiB. Use fewer or smaller ones.";
+            throw new ComposeException(at.Place, "too many secrets", text);
+        }
+        var key = string.Concat(wanted.TakeLast(100).Select(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' ? c : '-')).TrimStart('-');
+        // A manifest ignores the case of its keys.
+        while (key.Length == 0 || Secrets.Exists(other => other.Key.Equals(key, StringComparison.OrdinalIgnoreCase)))
+            key += "_2";
+        Secrets.Add(new(api, key, value));
+        if (value is null)
+            Todo(at, "secret not set", $"The secret {key} has no value here. Give it one in the project, or run: crux secret set {api} {key}");
+        return isPending(key) ? $"\"(the secret {key}, which 'crux apply' sets)\"" : $"\"${{secret.{key}}}\"";
+    }
+
+    private void Tell(MessageKind kind, Node at, string topic, string text)
+    {
+        log.Add(kind, at.Place, name, topic, text);
+        if (!Lines.Exists(line => line.Comment == text))
+            Lines.Add(("", text, at.Place));
+    }
+}

@@ -1,0 +1,168 @@
+using Crux.Compose.Reading;
+using Crux.Khan;
+
+namespace Crux.Compose.Translating;
+
+/// <summary>Translates <c>volumes</c> and <c>volumes_from</c> into volumes, shipped files, and mounts of the node.</summary>
+internal sealed class StorageTranslator(ComposeProject project, IProjectFiles files, IReadOnlyDictionary<string, Statement> statements)
+{
+    private readonly List<VolumeUse> _uses = [];
+    private readonly ShippedFiles _shipped = new(project, files);
+
+    /// <summary>After <see cref="Decide"/>: the entries that become volumes.</summary>
+    public List<VolumeUse> Volumes => _uses.FindAll(use => use.Volume is not null);
+
+    public void Read(Statement statement) => statement.WithEach("volumes", entry =>
+    {
+        var target = (entry.Take("target") ?? throw entry.Wrong("volumes", "a list of SOURCE:TARGET, or of maps with 'target'")).AsPlain("volumes");
+        if (target is [_, ':', ..] || entry["source"]?.Written is [_, ':', ..])
+            throw new ComposeException(entry.Place, "invalid volume", "A single letter reads as a drive of Windows. Use a longer name, or a path of Linux.");
+        target = $"/{string.Join('/', target.Split('/').Where(part => part is not ("" or ".")))}";
+        var source = entry.Take("source") is { Text.Length: > 0 } given ? given : null;
+        var use = new VolumeUse(statement, entry, source is null ? "" : source.AsPlain("volumes"), target, entry.Take("read_only")?.AsFlag("read_only") is true);
+        var isFilled = entry.Take("volume")?.Take("nocopy")?.AsFlag("nocopy") is not true;
+        entry.Take("bind");
+        _uses.Add((entry.Take("type")?.Text, source) switch
+        {
+            ("tmpfs", _) => use with { Source = "" },
+            ("bind", not null) => use with { Relative = source.Written is ['/' or '~', ..] ? null : source.Written },
+            ("volume", null) => use with { Source = $"{statement.Name}:{target}", IsAnonymous = true, IsFilled = isFilled },
+            ("volume", _) => Named(use with { IsFilled = isFilled }),
+            _ => throw entry.Wrong("type", "volume, tmpfs, or bind with a 'source'"),
+        });
+    });
+
+    /// <summary>Chooses what becomes a volume. Call it once all services are read.</summary>
+    public void Decide()
+    {
+        foreach (var statement in statements.Values)
+            statement.WithEach("volumes_from", item => Borrow(statement, item));
+        var names = new Dictionary<string, string>();
+        // Named volumes first, so that they keep their names.
+        foreach (var uses in _uses.Where(use => use.Source.Length > 0).GroupBy(use => use.Source).OrderBy(uses => uses.Key[0] == '/' || uses.First().IsAnonymous))
+        {
+            var first = uses.First();
+            if (uses.Key[0] == '/' && !IsNewData([.. uses]))
+                continue;
+            var written = first.Relative is null ? uses.Key : Path.GetRelativePath(project.Folder, uses.Key);
+            var name = Names.OfVolume(written);
+            name = names.TryAdd(name, uses.Key) ? name : $"{name}-{Names.HashOf(written)}";
+            foreach (var use in uses)
+                use.Volume = name;
+        }
+    }
+
+    public void Translate(Statement statement)
+    {
+        var own = _uses.FindAll(use => use.Service == statement);
+        foreach (var use in own)
+            statement.Try(() => Translate(use, own));
+        var kept = _uses.Where(use => use.Service.Main == statement && use.Volume is not null && !own.Exists(it => it.Volume == use.Volume));
+        foreach (var use in kept.DistinctBy(use => use.Volume))
+            statement.Add(use.At, $"volume {use.Volume}", $"kept for {use.Service.Name}");
+    }
+
+    private static void Volume(VolumeUse use, List<VolumeUse> own)
+    {
+        var statement = use.Service;
+        if (own.Find(other => other.Volume == use.Volume) != use)
+            throw new ComposeException(use.At.Place, "volume mounted twice", "A service can mount a volume at one path only. Use two volumes, or a link in the image.");
+        if (use.Relative is not null)
+            statement.Note(use.At, "bind as volume", $"{use.Relative} holds no files here, so it is taken for data, and becomes a volume on a node.");
+        if (use.IsReadOnly && statement.Main is null)
+            statement.Note(use.At, "read-only volume", $"The service that owns a volume can also write to it, so {use.Target} is not read-only.");
+        var owner = statement.Main is { } main ? $" of {main.Api}" : "";
+        var access = use.IsReadOnly && statement.Main is not null ? " read-only" : "";
+        statement.Add(use.At, $"volume {use.Volume}{owner} at {KhanText.Quote(use.Target)}{access}{(use.IsFilled ? " from image" : "")}");
+    }
+
+    private static void Absolute(VolumeUse use)
+    {
+        var (statement, source) = (use.Service, use.Source);
+        if (Path.GetFileName(source) is "docker.sock" or "podman.sock" or "containerd.sock")
+        {
+            throw new ComposeException(use.At.Place, "Docker socket", "A node has no Docker socket, so a service that manages or watches containers can't work. "
+                + "Remove it: 'route' does a proxy's work, and 'crux dashboard' shows what runs.");
+        }
+        if (source is "/etc/localtime" or "/etc/timezone")
+            statement.Note(use.At, "time zone", "The node's time zone is not mounted. For another one than the image's, set TZ in 'environment'.");
+        else if (source is "/" or "/dev")
+            throw new ComposeException(use.At.Place, "whole machine", $"A container can't mount all of {source}. Name the paths below it that the program needs.");
+        else if (source.StartsWith("/dev/", StringComparison.Ordinal) && !$"{source}/".StartsWith("/dev/shm/", StringComparison.Ordinal))
+            ContainerTranslator.Device(statement, use.At, source, use.Target);
+        else
+            Mount(use);
+    }
+
+    private static void Mount(VolumeUse use)
+    {
+        var (path, access) = (KhanText.Quote(use.Source), use.IsReadOnly ? " read-only" : "");
+        ContainerTranslator.AskConsent(use.Service, use.At, $"mount {path}{access}");
+        use.Service.Add(use.At, $"mount {path} at {KhanText.Quote(use.Target)}{access}");
+    }
+
+    private static bool IsWithin(string inner, string outer) => inner.StartsWith($"{outer}/", StringComparison.Ordinal);
+
+    private void Translate(VolumeUse use, List<VolumeUse> own)
+    {
+        if (use.Volume is not null)
+        {
+            Volume(use, own);
+        }
+        else if (use.Source.Length == 0)
+        {
+            ContainerTranslator.Tmpfs(use.Service, use.At, use.Target, use.At.Take("tmpfs")?.Take("size"));
+        }
+        else if (use.Relative is null || use.Source == "/")
+        {
+            Absolute(use);
+        }
+        else
+        {
+            var hasInner = own.Exists(other => IsWithin(other.Target, use.Target));
+            var isInMount = own.Exists(other => IsWithin(use.Target, other.Target) && other.Volume is null);
+            if ((hasInner || isInMount ? "overlaps with another mount" : _shipped.TryShip(use)) is not { } reason)
+                return;
+            use.Service.Todo(use.At, files.Find(use.Source) is null ? "bind is missing" : "bind as mount", $"{use.Relative} {reason}, so it is mounted from the node, which must have it.");
+            Mount(use);
+        }
+    }
+
+    // A folder that is missing or empty has nothing to lose.
+    private bool IsNewData(List<VolumeUse> uses)
+    {
+        var source = uses[0].Source;
+        if (uses.Select(ShippedFiles.ChoiceOf).FirstOrDefault(choice => choice is not null) is { } chosen)
+            return chosen == "volume";
+        var overlaps = _uses.Exists(other => IsWithin(other.Source, source) || IsWithin(source, other.Source) && other.Source.Length > 0);
+        return !overlaps && uses.TrueForAll(use => use.Relative is not null) && uses.Exists(use => !use.IsReadOnly) && _shipped.IsEmptyFolder(uses[0]);
+    }
+
+    private VolumeUse Named(VolumeUse use)
+    {
+        var declared = project.Root["volumes"]?.Fields?.GetValueOrDefault(use.Source) ?? throw new ComposeException(
+            use.At.Place, "unknown volume", $"The project declares no volume '{use.Source}'. Add it below the top-level 'volumes:', or start a path with ./");
+        var options = declared["driver_opts"];
+        if (options?["type"]?.Text == "tmpfs")
+            return use with { Source = "" };
+        if (options?["device"] is { Text: ['/', ..] } device && options["o"]?.Text?.Split(',').Contains("bind") is true)
+            return use with { Source = Path.TrimEndingDirectorySeparator(device.AsPlain("device")) };
+        if (options is { Fields.Count: > 0 } || declared["driver"] is { Text: not "local" } || use.Source[0] == '/')
+            throw new ComposeException(declared.Place, "volume driver", "Crux has no volume drivers. Mount the file system on the nodes, and name its absolute path.");
+        if (declared.Fields?.Keys.Except(["name", "driver", "driver_opts", "external", "labels"]).FirstOrDefault(key => !key.StartsWith("x-", StringComparison.Ordinal)) is { } key)
+            throw new ComposeException(declared.Place, "unknown key", $"Crux knows no key '{key}' of a volume. Remove it, or check its indentation.");
+        if (declared["external"] is { Text: not "false" })
+            use.Service.Note(use.At, "external volume", $"'{use.Source}' is a new volume of this project. To use Docker's data, mount its absolute path.");
+        return use with { Owner = declared["x-crux"]?["owner"] };
+    }
+
+    private void Borrow(Statement statement, Node item)
+    {
+        var parts = item.AsPlain("volumes_from").Split(':');
+        var lender = OrderTranslator.Find(statements, parts[0], item, "volumes_from");
+        var targets = _uses.Where(use => use.Service == statement).Select(use => use.Target).ToList();
+        _uses.AddRange(_uses.FindAll(use => use.Service == lender && use.Source.Length > 0 && !targets.Contains(use.Target))
+            .Select(use => use with { Service = statement, IsReadOnly = use.IsReadOnly || parts[^1] == "ro" }));
+        statement.Note(item, "volumes_from", $"It gets the volumes that the file gives '{lender.Name}', and none that only its image declares.");
+    }
+}

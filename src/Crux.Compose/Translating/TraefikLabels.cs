@@ -1,0 +1,88 @@
+using System.Text.RegularExpressions;
+using Crux.Compose.Reading;
+
+namespace Crux.Compose.Translating;
+
+/// <summary>Reads the HTTP routers of Traefik's labels.</summary>
+internal static class TraefikLabels
+{
+    private const string Routers = "traefik.http.routers.", Middlewares = "traefik.http.middlewares.", Services = "traefik.http.services.";
+
+    private static readonly Regex Matcher = new(@"^\s*\(*\s*(Host|PathPrefix)\(([^()]*)\)\s*\)*\s*\z", RegexOptions.NonBacktracking);
+
+    /// <summary>Without these, a route neither exposes more nor leads elsewhere.</summary>
+    private static readonly string[] Harmless = ["redirectscheme", "compress", "headers", "retry", "buffering"];
+
+    public static bool Has(string key) => key.StartsWith("traefik.", StringComparison.OrdinalIgnoreCase);
+
+    public static List<(Node At, string Address, int? Port)> Read(Statement statement, OrderedDictionary<string, Node> labels)
+    {
+        var routes = new List<(Node, string, int?)>();
+        if (labels.GetValueOrDefault("traefik.enable")?.AsFlag("traefik.enable") is false)
+            return routes;
+        foreach (var (key, value) in labels.Where(label => Has(label.Key)))
+        {
+            switch (key.ToLowerInvariant().Split('.'))
+            {
+                case [_, "http", "routers", var router, "rule"]:
+                    statement.Try(() => routes.AddRange(Router(statement, labels, router, value)));
+                    break;
+                case [_, "enable"] or [_, "docker" or "swarm", ..] or [_, "http", "middlewares", ..] or [_, "http", "routers", ..]:
+                case [_, "http", "services", _, "loadbalancer", "server", "port"]:
+                    break;
+                case [_, "http", "services", _, "loadbalancer", "server", "scheme"] when value.Text != "http":
+                case [_, "tcp" or "udp" or "frontend", ..]:
+                    statement.Refuse(value, "Traefik label", $"{key} has no counterpart: a route leads to a port with plain HTTP. Publish the port instead.");
+                    break;
+                default:
+                    statement.Note(value, "Traefik label", $"The label {key} is ignored.");
+                    break;
+            }
+        }
+        return routes;
+    }
+
+    private static List<(Node, string, int?)> Router(Statement statement, OrderedDictionary<string, Node> labels, string name, Node rule)
+    {
+        foreach (var middleware in Setting("middlewares")?.Text?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [])
+        {
+            var prefix = $"{Middlewares}{middleware.Split('@')[0]}.";
+            if (!Harmless.Any(kind => labels.Keys.Any(key => key.StartsWith(prefix + kind, StringComparison.OrdinalIgnoreCase))))
+            {
+                throw new ComposeException(Setting("middlewares")!.Place, "Traefik middleware", "A route has no middleware, and without this one "
+                    + "it might expose the service or change its paths. Remove it from the label, or keep a proxy in front of the service.");
+            }
+            statement.Note(rule, "Traefik middleware", $"The middleware {prefix[Middlewares.Length..^1]} is left out.");
+        }
+        var hasTls = labels.Keys.Any(key => key.StartsWith($"{Routers}{name}.tls", StringComparison.OrdinalIgnoreCase)) && Setting("tls")?.Text != "false";
+        var scheme = hasTls || Setting("entrypoints")?.Text is not ("web" or "http") ? "" : "http://";
+        var service = Setting("service")?.Text?.Split('@')[0];
+        var port = labels.Where(label => label.Key.EndsWith(".loadbalancer.server.port", StringComparison.OrdinalIgnoreCase))
+            .FirstOrDefault(label => label.Key.StartsWith(service is null ? Services : $"{Services}{service}.", StringComparison.OrdinalIgnoreCase)).Value;
+        if (service is not null && port is null)
+            throw new ComposeException(rule.Place, "Traefik label", "This router leads to a service whose port these labels don't name. Name it, or remove the router.");
+        return [.. AddressesOf(rule).Select(address => (rule, scheme + address, port is null ? (int?)null : Units.Whole(port, "port")))];
+
+        Node? Setting(string key) => labels.GetValueOrDefault($"{Routers}{name}.{key}");
+    }
+
+    private static IEnumerable<string> AddressesOf(Node rule)
+    {
+        var text = rule.AsPlain("labels");
+        // Brackets around alternatives would let one path hold for several of them.
+        var isGrouped = text.Contains("||", StringComparison.Ordinal) && text.Contains("&&", StringComparison.Ordinal)
+            && text.Split("||").Any(part => part.Count(c => c == '(') != part.Count(c => c == ')'));
+        foreach (var alternative in text.Split("||"))
+        {
+            var matchers = alternative.Split("&&").Select(part => Matcher.Match(part)).ToList();
+            var values = matchers.ToLookup(match => match.Groups[1].Value, match => match.Groups[2].Value.Split(',').Select(it => it.Trim(' ', '`', '"')));
+            if (isGrouped || !matchers.TrueForAll(match => match.Success) || values["Host"].Count() != 1 || values["PathPrefix"].Count() > 1)
+                throw new ComposeException(rule.Place, "Traefik rule", "A route knows a host and a path prefix. Write: Host(`NAME`) && PathPrefix(`/PATH`)");
+            foreach (var host in values["Host"].Single())
+            {
+                foreach (var path in values["PathPrefix"].SingleOrDefault() ?? [""])
+                    yield return host + path.TrimEnd('/');
+            }
+        }
+    }
+}

@@ -1,0 +1,23 @@
+using Crux.Compose.Reading;
+
+namespace Crux.Compose.Translating;
+
+/// <summary>One entry of a service's <c>volumes</c>.</summary>
+/// <param name="Source">The name of a volume, an absolute path, or for an anonymous volume its service and target.</param>
+internal sealed record VolumeUse(Statement Service, Node At, string Source, string Target, bool IsReadOnly)
+{
+    /// <summary>How a path beside the file was written; null for other sources.</summary>
+    public string? Relative { get; init; }
+
+    /// <summary>Whether each instance has its own, as Compose has it too.</summary>
+    public bool IsAnonymous { get; init; }
+
+    /// <summary>Whether a new volume starts with what the image has there.</summary>
+    public bool IsFilled { get; init; }
+
+    /// <summary>The name of the volume that it becomes; null if it becomes none.</summary>
+    public string? Volume { get; set; }
+
+    /// <summary>The service that <c>x-crux</c> names as the volume's owner.</summary>
+    public Node? Owner { get; init; }
+}

@@ -1,0 +1,30 @@
+using Crux.Compose.Translating;
+
+namespace Crux.Compose;
+
+/// <summary>The khan list for a Compose project.</summary>
+/// <param name="Name">Of the list.</param>
+/// <param name="Text">Empty if there is an error.</param>
+/// <param name="Messages">By file and line.</param>
+public sealed record Translation(string Name, string Text, IReadOnlyList<Message> Messages)
+{
+    /// <summary>Whether the project was refused.</summary>
+    public bool HasErrors => Messages.Any(message => message.Kind == MessageKind.Error);
+
+    /// <summary>What the list reads as <c>${secret.KEY}</c>.</summary>
+    public IReadOnlyList<ServiceSecret> Secrets { get; init; } = [];
+
+    /// <summary>The images that the list names and that are yet to be built.</summary>
+    public IReadOnlyList<ImageBuild> Builds { get; init; } = [];
+
+    /// <summary>For each line of <see cref="Text"/>: where it comes from, and the name of its service in the Compose file.</summary>
+    public IReadOnlyList<(Place Place, string Service)> Origins { get; init; } = [];
+
+    /// <summary>Translates a project, once. Never throws for bad files.</summary>
+    /// <param name="isPending">For a preview: by api and key, the secrets that the flock lacks so far. They are written as plain placeholders.</param>
+    public static Translation Of(ComposeProject project, IProjectFiles files, Func<string, string, bool>? isPending = null) =>
+        new ProjectTranslator(project, files, isPending ?? ((_, _) => false)).Translate();
+
+    /// <summary>The name of a project's list.</summary>
+    public static string ListNameOf(ComposeProject project) => Names.OfProject(project.Name);
+}

@@ -1,0 +1,33 @@
+using Crux.Khan;
+using Crux.Khan.Model;
+
+namespace Crux.Compose;
+
+/// <summary>Finds the data that a changed list would leave behind. In Compose a volume belongs to its project, and in Crux to a service.</summary>
+public static class VolumeChanges
+{
+    /// <summary>For each such volume: the line of the new list, and a sentence.</summary>
+    public static IEnumerable<(int Line, string Text)> Find(KhanList applied, KhanList next)
+    {
+        var kept = next.Services.SelectMany(VolumesOf).Select(volume => volume.Id).ToHashSet();
+        var earlier = applied.Services.SelectMany(VolumesOf).ToList();
+        var known = earlier.Select(volume => volume.Id).ToHashSet();
+        foreach (var (service, id, path) in earlier.Where(volume => !kept.Contains(volume.Id)).DistinctBy(volume => volume.Id))
+        {
+            var heir = next.Services.FirstOrDefault(other => other.Name == service && path.Length > 0 && PathsOf(other.Program).Contains(path))
+                ?? next.Services.FirstOrDefault(other => VolumesOf(other).Any(it => it.Id.Name == id.Name && !known.Contains(it.Id)));
+            if (heir is not null)
+                yield return (heir.Line, $"Its data is in the volume {id.Owner}.0.{id.Name}, which it would no longer get.");
+        }
+    }
+
+    private static IEnumerable<(string Service, (string Owner, string Name) Id, string Path)> VolumesOf(Service service) =>
+        service.Program.AllVolumes.Select(volume => (service.Name, (service.Program.Beside ?? service.Name, volume.Name), volume.Path));
+
+    private static IEnumerable<string> PathsOf(ProgramSettings program) =>
+    [
+        .. program.AllVolumes.Select(volume => volume.Path),
+        .. program.Container.Mounts.Select(mount => mount.Target),
+        .. program.Folders.Select(folder => folder.Path),
+    ];
+}

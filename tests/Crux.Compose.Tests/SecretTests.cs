@@ -1,0 +1,81 @@
+using static Crux.Compose.Tests.MemoryFiles;
+
+namespace Crux.Compose.Tests;
+
+public sealed class SecretTests
+{
+    private const string Value = "quince-4711";
+
+    private static readonly (string, string)[] Files =
+    [
+        (".env", $"DB_PASSWORD={Value}\nDERIVED=x${{DB_PASSWORD}}\nLINK=postgres://u:{Value}@db/x\n"),
+        ("app.conf", $"login {Value}\n"), ("conf/a.conf", $"login {Value}\n"), ("conf/b.conf", "plain\n"),
+    ];
+
+    [Theory]
+    [InlineData("environment: [DB_PASSWORD]")]
+    [InlineData("environment: {A: '${DB_PASSWORD}'}")]
+    [InlineData("environment: {A: '${DERIVED}'}")]
+    [InlineData("environment: {A: '${UNSET:-${LINK}}'}")]
+    [InlineData($"environment: {{API_TOKEN: {Value}}}")]
+    [InlineData("env_file: .env")]
+    [InlineData("command: sh -c 'exec cache --pass $DB_PASSWORD'")]
+    [InlineData("healthcheck: {test: 'ping -p${DB_PASSWORD}'}")]
+    [InlineData("healthcheck: {test: [CMD, ping, '${DB_PASSWORD}']}")]
+    [InlineData("volumes: [./.env:/app/.env]")]
+    [InlineData("volumes: [./app.conf:/etc/app.conf]")]
+    [InlineData("volumes: [./conf:/etc/app]")]
+    public void A_secret_reaches_the_service_but_not_the_list(string keys)
+    {
+        var translation = TranslateWeb(keys, Files).Has();
+
+        Assert.Contains(translation.Secrets, secret => secret.Value!.Contains(Value, StringComparison.Ordinal));
+        Assert.DoesNotContain(Value, translation.Text + string.Concat(translation.Messages));
+        Assert.DoesNotContain(translation.Lines(), line => line.Contains(" from \"", StringComparison.Ordinal) && !line.Contains("b.conf", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("command: cache --pass ${DB_PASSWORD}")]
+    [InlineData("user: ${DB_PASSWORD}")]
+    [InlineData("ports: ['${DB_PASSWORD}']")]
+    [InlineData("volumes: ['./${DB_PASSWORD}:/d']")]
+    [InlineData("environment: ['${DB_PASSWORD}']")]
+    [InlineData("environment: ['${DB_PASSWORD}=1']")]
+    [InlineData("depends_on: ['${DB_PASSWORD}']")]
+    [InlineData("env_file: ${DB_PASSWORD}")]
+    [InlineData("x-crux: env A = \"${DB_PASSWORD}\"")]
+    public void A_secret_anywhere_else_is_refused_without_being_shown(string keys)
+    {
+        var translation = TranslateWeb(keys, Files);
+
+        Assert.True(translation.HasErrors);
+        Assert.DoesNotContain(Value, string.Concat(translation.Messages));
+    }
+
+    [Theory]
+    [InlineData("DB_PASSWORD_FILE", "/run/secrets/db")]
+    [InlineData("ALLOW_EMPTY_PASSWORD", "yes")]
+    [InlineData("KEYCLOAK_URL", "http://login:8080")]
+    [InlineData("BYPASS", "cache")]
+    public void Other_values_stay_readable(string name, string value) =>
+        TranslateWeb($"environment: ['{name}={value}']").Has($"env {name} = \"{value}\"");
+
+    [Fact]
+    public void Secrets_and_configs_become_files_and_a_missing_value_is_no_error()
+    {
+        var translation = Translate("""
+            services:
+              web:
+                image: a
+                environment: {SESSION: "${SESSION_SECRET:?}"}
+                secrets: [db, {source: mail, target: mail.txt}, outside]
+                configs: [{source: motd, target: /etc/motd}, site]
+            secrets: {db: {file: app.conf}, mail: {environment: DB_PASSWORD}, outside: {external: true}}
+            configs: {motd: {content: hello}, site: {file: conf/b.conf}}
+            """, Files);
+
+        translation.Has("file \"/run/secrets/db\" = \"${secret.db}\"", "file \"/etc/motd\" = \"hello\"", "file \"/site\" from \"conf/b.conf\" verbatim");
+        translation.Says(MessageKind.Todo, "crux secret set shop-web outside").Says(MessageKind.Todo, "crux secret set shop-web SESSION");
+        Assert.Equal([("SESSION", null), ("db", $"login {Value}\n"), ("mail", Value), ("outside", null)], translation.Secrets.Select(it => (it.Key, it.Value)));
+    }
+}
