@@ -48,6 +48,7 @@ Bench[] benches =
     NetworkContest.Bench,
     ProgramsContest.Bench,
     HordesBench.Bench,
+    Crux.Bench.Volumes.VolumesBench.Bench,
     StoreContest.Bench,
     PasticheBench.Bench,
     BegatContest.Bench,

@@ -40,6 +40,14 @@ internal sealed class EtcdEnvoy(HttpClient http) : CruxEnvoy
         if (down.Count == 0 && IdOf(next.Index) == leader)
             await CallAsync(serving.First(instance => instance.Index == next.Index), "maintenance/transfer-leadership", new { targetID = IdOf(other.Index) });
 
+        // A member whose volume moves keeps its id. It gets its new address once it has stopped.
+        if (next is { Kind: not ChangeKind.Stop, HasData: true } && IdOf(next.Index) is { } moved && !members.Exists(member => UrlOf(member) == PeerUrl(next.Address)))
+        {
+            if (down.Count > 0)
+                await CallAsync(other, "cluster/member/update", new { ID = moved, peerURLs = new[] { PeerUrl(next.Address) } });
+            return Approve(next);
+        }
+
         // A member that was added has no name until it starts, so a repeated event adds nothing twice.
         var joins = next.Kind != ChangeKind.Stop && (!next.HasData || !members.Exists(member => UrlOf(member) == PeerUrl(next.Address)));
         if ((joins || next.Kind == ChangeKind.Stop) && IdOf(next.Index) is { } id)

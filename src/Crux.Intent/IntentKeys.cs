@@ -41,6 +41,9 @@ internal static class IntentKeys
     /// <summary>Followed by a volume's id; the value is a <see cref="VolumeBinding"/>.</summary>
     public const string Volumes = Prefix + "volumes/";
 
+    /// <summary>Followed by an api and an index, as in <c>db1.0</c>; the value is a <see cref="VolumeMove"/>.</summary>
+    public const string Moves = Prefix + "moves/";
+
     /// <summary>Written with each of proctor's changes to rollouts, jobs and volumes, so that a delayed one fails.</summary>
     public const string RolloutsLock = Prefix + "rollouts-lock";
 

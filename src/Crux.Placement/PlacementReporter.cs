@@ -48,4 +48,10 @@ internal sealed partial class PlacementReporter(ILoggerFactory loggers)
 
     [LoggerMessage(EventId = 6701, Level = LogLevel.Information, Message = "Operator {Name} runs 'crux {Command}' on this node.")]
     public partial void Commanded(string name, string command);
+
+    [LoggerMessage(EventId = 6770, Level = LogLevel.Information, Message = "The step {Step} of a move is done for the volumes of {Owner}.")]
+    public partial void VolumesChanged(string owner, Picket.VolumeChangeKind step);
+
+    [LoggerMessage(EventId = 6771, Level = LogLevel.Warning, Message = "The step {Step} of a move fails for the volumes of {Owner}: {Problem}")]
+    public partial void VolumeChangeDelayed(string owner, Picket.VolumeChangeKind step, string problem);
 }

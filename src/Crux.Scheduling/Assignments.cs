@@ -24,7 +24,7 @@ internal static class Assignments
     /// <summary>Whether two reports differ only in their instances, and in when they were sent.</summary>
     public static bool HasSameRestAs(this DeanReport report, DeanReport other) =>
         Equals(report.Inventory, other.Inventory) && report.Volumes.Equals(other.Volumes) && report.DiskUsers == other.DiskUsers
-        && report.Views.Equals(other.Views) && report.Followed.Equals(other.Followed)
+        && Equals(report.Moves, other.Moves) && report.Views.Equals(other.Views) && report.Followed.Equals(other.Followed)
         && report.Fetched.Equals(other.Fetched) && report.Prepared.Equals(other.Prepared)
         && (report.Epoch, report.StoreId, report.Level, report.Restarted) == (other.Epoch, other.StoreId, other.Level, other.Restarted);
 }

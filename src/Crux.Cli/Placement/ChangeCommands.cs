@@ -65,15 +65,32 @@ internal static class ChangeCommands
     {
         var node = NodeArgument();
         var waiting = new Waiting("every process of the lists on it has exited", mayForce: true);
-        var command = new TaughtCommand("drain", "Moves a node's instances elsewhere, and places no new ones on it.") { Arguments = { node }, Examples = [("crux node drain n2 --wait", "before maintenance")] };
+        var moves = new Option<bool>("--move-volumes") { Description = "Also move its volumes, one instance of a service at a time" };
+        var command = new TaughtCommand("drain", "Moves a node's instances elsewhere, and places no new ones on it.")
+        {
+            Arguments = { node },
+            Options = { moves },
+            Examples = [("crux node drain n2 --wait", "before maintenance"), ("crux node drain n2 --move-volumes --wait", "before it is retired")],
+        };
         waiting.AddTo(command);
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
         {
             var name = client.Run.Parsed.GetValue(node)!;
             var id = (await NodeNames.FindLiveAsync(client.Node, [name], stop))[0];
-            var reply = await client.Calls.DrainAsync(new DrainRequest { NodeId = ByteString.CopyFrom(id.ToArray()), NodeName = name }, client.Options(stop));
+            var request = new DrainRequest { NodeId = ByteString.CopyFrom(id.ToArray()), NodeName = name };
+            var withVolumes = client.Run.Parsed.GetValue(moves);
+            var reply = await (withVolumes
+                ? client.Calls.DrainWithVolumesAsync(request, client.Options(stop))
+                : client.Calls.DrainAsync(request, client.Options(stop)));
+            var seen = new HashSet<string>();
             return await waiting.FinishAsync(
-                client, reply, $"{name} is draining, until 'crux node undrain {name}'.", waiting.IsAsked(client.Run), new StateRequest { Node = id.ToString() }, state => WaitVerdict.OfDrain(state, id), stop);
+                client,
+                reply,
+                $"{name} is draining, until 'crux node undrain {name}'.",
+                waiting.IsAsked(client.Run),
+                new StateRequest { Node = id.ToString(), IncludeVolumes = withVolumes },
+                state => withVolumes ? VolumeMoves.JudgeDrain(state, id, seen) : WaitVerdict.OfDrain(state, id),
+                stop);
         }));
         return command;
     }

@@ -1,20 +1,22 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Crux.Cli.Text;
+using Crux.Intent;
+using Crux.Picket.Disks;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Volumes;
 
 namespace Crux.Cli.Placement;
 
-/// <summary><c>crux volume ls</c> and <c>crux volume rm</c>.</summary>
+/// <summary><c>crux volume</c>, with <c>ls</c> and <c>rm</c>.</summary>
 internal static class VolumeCommand
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(100), ReportLimit = TimeSpan.FromSeconds(30);
 
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var list = new TaughtCommand("ls", "Lists the volumes, each with its node.") { Examples = [("crux volume ls", "also those that no list uses any more")] };
+        var list = new TaughtCommand("ls", "Lists the volumes, each with its node and its size.") { Examples = [("crux volume ls", "also those that no list uses any more")] };
         list.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
         {
             var volumes = (await ReadAsync(client, stop)).Volumes.OrderBy(volume => volume.Id, NaturalOrder.Instance).ToList();
@@ -37,7 +39,11 @@ internal static class VolumeCommand
             var parsed = client.Run.Parsed;
             return RemoveAsync(client, new(parsed.GetValue(id)!, parsed.GetValue(node), parsed.GetValue(lost), parsed.GetValue(useOrphan)), parsed.GetValue(options.OperatorKey)!, stop);
         }));
-        return new TaughtCommand("volume", "Lists and deletes the volumes of instances.") { Subcommands = { list, remove }, Examples = [("crux volume ls", "where the data is")] };
+        return new TaughtCommand("volume", "Lists, moves and deletes the volumes of instances.")
+        {
+            Subcommands = { list, VolumeMoveCommand.Create(terminal, options), remove },
+            Examples = [("crux volume ls", "where the data is")],
+        };
     }
 
     private static async Task<int> RemoveAsync(PlacementClient client, VolumeRemoval removal, string keyPath, CancellationToken cancellationToken)
@@ -73,15 +79,31 @@ internal static class VolumeCommand
         return state.Unavailable.Length > 0 ? throw new Failure(ExitCode.Refused, state.Unavailable) : state;
     }
 
-    private static VolumesJson JsonOf(List<VolumeState> volumes) => new(volumes.ConvertAll(it => new VolumesJson.Volume(it.Id, it.Node, it.State, it.Path)));
+    private static VolumesJson JsonOf(List<VolumeState> volumes) => new(volumes.ConvertAll(VolumesJson.Volume.Of));
 
     private static void Write(Terminal terminal, List<VolumeState> volumes)
     {
-        var table = new TextTable("VOLUME", "NODE", "STATE", "PATH");
-        volumes.ForEach(it => table.Add(new Cell(it.Id, Tone.Strong), it.Node, new Cell(it.State, it.State == VolumeStates.InUse ? Tone.Good : Tone.Warn), it.Path));
+        var table = new TextTable("VOLUME", "NODE", "STATE", "SIZE", "PATH");
+        foreach (var it in volumes.Select(VolumesJson.Volume.Of))
+        {
+            var state = new Cell(it.State, it.State == VolumeStates.InUse ? Tone.Good : Tone.Warn);
+            table.Add(new Cell(it.Id, Tone.Strong), it.Node, state, it.Bytes is { } bytes ? DiskText.Size(bytes) : "-", it.Path);
+        }
         if (volumes.Count == 0)
             terminal.Out.WriteLine("There is no volume.");
         else
             table.Write(terminal);
+        foreach (var note in volumes.Select(NoteOf).OfType<string>())
+            terminal.Out.WriteLine(new Cell(note).Text);
     }
+
+    private static string? NoteOf(VolumeState volume) => volume switch
+    {
+        { IsOldCopy: true, ExpiresUnixMs: > 0 } => $"The old copy of {volume.Id} on {volume.Node} expires at {Words.At(volume.ExpiresUnixMs)}.",
+        { Move.Record: { Phase: not MovePhase.Done } move } when move.IsUnderWay() || IsRecent(move) =>
+            $"{volume.Id} {VolumeMoves.Describe(volume.Move)}.",
+        _ => null,
+    };
+
+    private static bool IsRecent(VolumeMove move) => DateTimeOffset.UtcNow.AddDays(-1).ToUnixTimeMilliseconds() < move.EndedUnixMs;
 }

@@ -17,6 +17,8 @@ internal sealed record VolumeRemoval(string Id, string? Node = null, bool IsLost
         var volume = named switch
         {
             [] => throw new Failure(ExitCode.No, $"There is no volume '{Id}'{(Node is null ? "" : $" on {Node}")}. 'crux volume ls' lists them."),
+            [{ State: VolumeStates.InUse, Move.Record: { } move }] when move.IsUnderWay() =>
+                throw new Failure(ExitCode.Refused, $"{Id} is moving. Wait for that, or run 'crux volume move {Id} --cancel'."),
             [{ State: VolumeStates.InUse }] => throw new Failure(ExitCode.Refused, $"An instance uses {Id}. Stop it first, by changing or deleting its list."),
             [{ State: VolumeStates.Unknown } away] when !IsLost => throw new Failure(ExitCode.Refused, $"{Id} is on {away.Node}, which is away. If that node is gone for good, add --lost."),
             [{ Path.Length: > 0 } present] when IsLost => throw new Failure(ExitCode.Refused, $"{Id} is not lost: {present.Node} has it. To delete its data, leave out --lost."),

@@ -209,7 +209,7 @@ internal sealed class Waiting(string until, bool mayForce = false)
         return state.Instances;
     }
 
-    private static async Task<PlacementState> LookAsync(PlacementClient client, StateRequest watched, CancellationToken cancellationToken)
+    public static async Task<PlacementState> LookAsync(PlacementClient client, StateRequest watched, CancellationToken cancellationToken)
     {
         try
         {

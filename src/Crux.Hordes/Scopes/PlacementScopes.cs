@@ -86,6 +86,11 @@ public static class PlacementScopes
         });
         Add<ControlRequest>("ControlRollout", (request, call) => (call.Audit, request.Service) = ($"update {request.Action} {request.Service}", call.Qualify(request.Service)));
         Add<StateRequest>("Force", (request, call) => (call.Audit, request.Service, request.List) = ($"force {request.Service}{request.List}", call.Qualify(request.Service), call.Qualify(request.List)));
+        Add<MoveRequest>("MoveVolume", (request, call) =>
+        {
+            call.Audit = $"volume move {request.Volume}{(request.Cancel ? " --cancel" : request.To.Length > 0 ? $" --to {request.To}" : "")}";
+            request.Volume = call.Qualify(request.Volume);
+        });
         foreach (var (method, verb) in new[] { ("Delete", "delete"), ("Restart", "restart"), ("RunJob", "job run"), ("ReleaseVolume", "release volume") })
             Add<NameRequest>(method, (request, call) => (call.Audit, request.Name) = ($"{verb} {request.Name}", call.Qualify(request.Name)));
 

@@ -81,6 +81,7 @@ internal sealed record Catalog
         (IntentKeys.Restarts or IntentKeys.Updates or IntentKeys.Rollouts or IntentKeys.Jobs or IntentKeys.JobRequests, var name) => [name],
         (IntentKeys.Envoys or IntentKeys.Forced or ManifestKeys.Current, var name) => [name],
         (IntentKeys.Volumes, var name) => VolumeId.TryParse(name, out var id) ? [id.Service] : [],
+        (IntentKeys.Moves, var name) => VolumeId.TryParse($"{name}.any", out var id) ? [id.Service] : [],
         // The horde may be the flock's own group.
         _ when key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal) && key.Split('/') is [_, _, var horde, var api, _] =>
             [api, HordeNames.Qualify(horde, api)],

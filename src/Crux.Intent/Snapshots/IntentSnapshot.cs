@@ -53,6 +53,9 @@ internal sealed record IntentSnapshot
     public ImmutableSortedDictionary<string, ImmutableSortedSet<string>> VolumeIds { get; init; } =
         Maps.ByName<ImmutableSortedSet<string>>();
 
+    /// <summary>By api and index, as in <c>db1.0</c>.</summary>
+    public ImmutableSortedDictionary<string, VolumeMove> Moves { get; init; } = Maps.ByName<VolumeMove>();
+
     /// <summary>By application.</summary>
     public ImmutableSortedDictionary<string, EnvoyRecord> Envoys { get; init; } = Maps.ByName<EnvoyRecord>();
 
@@ -194,6 +197,7 @@ internal sealed record IntentSnapshot
             IntentKeys.Jobs => this with { Jobs = Set(Jobs, name, entry, Parse<JobRecord>) },
             IntentKeys.JobRequests => this with { JobRequests = Set(JobRequests, name, entry, it => it.Revision) },
             IntentKeys.Volumes => WithVolume(name, entry),
+            IntentKeys.Moves => this with { Moves = Set(Moves, name, entry, Parse<VolumeMove>) },
             IntentKeys.Envoys => this with { Envoys = Set(Envoys, name, entry, Parse<EnvoyRecord>) },
             IntentKeys.Forced => this with { Forced = Set(Forced, name, entry, it => it.Value.Length > 0) },
             IntentKeys.Updates => this with { Updates = Set(Updates, name, entry, ReadDocument) },

@@ -3,6 +3,9 @@ namespace Crux.Picket.Launching;
 /// <summary>Makes a <see cref="VolumeChange"/>, while no instance of its owner can start.</summary>
 internal static class VolumeChanges
 {
+    /// <summary>Ends the refusal of a seal that only has to wait.</summary>
+    public const string InUse = " still uses the volumes.";
+
     /// <exception cref="InstanceRefusedException">It would harm data or an instance.</exception>
     public static void Make(VolumeChange change, LauncherSite site, InstanceTable table)
     {
@@ -53,6 +56,6 @@ internal static class VolumeChanges
     {
         var live = table.All.Where(instance => instance.View.State.Phase != InstancePhase.Stopped).Select(instance => instance.Spec);
         if (live.FirstOrDefault(spec => SidecarRules.AllVolumesOf(spec).Any(it => SidecarRules.IdOf(spec, it).Owner == owner)) is { } user)
-            throw new InstanceRefusedException($"{user.Id} still uses the volumes of {owner}.");
+            throw new InstanceRefusedException(user.Id + InUse);
     }
 }

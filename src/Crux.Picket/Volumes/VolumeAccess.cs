@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Crux.Node.Systems;
+using Crux.Picket.Launching;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
 
@@ -42,6 +43,21 @@ public sealed class VolumeAccess(PicketSystem picket)
         {
             await call.DisposeAsync();
             throw;
+        }
+    }
+
+    /// <summary>Seals an instance's volumes. Returns false while an instance has them.</summary>
+    /// <exception cref="InstanceRefusedException">The launcher fails, or can't be reached.</exception>
+    public async Task<bool> TrySealAsync(string owner, ulong id, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await ChangeAsync(new VolumeChange { Kind = VolumeChangeKind.Seal, Owner = owner, Id = id }, cancellationToken);
+            return true;
+        }
+        catch (InstanceRefusedException refusal) when (refusal.Message.EndsWith(VolumeChanges.InUse, StringComparison.Ordinal))
+        {
+            return false;
         }
     }
 

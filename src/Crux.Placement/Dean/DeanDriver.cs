@@ -2,6 +2,7 @@ using Crux.Intent.Lists;
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket;
+using Crux.Placement.Volumes;
 using Crux.Scheduling;
 using Crux.Scheduling.Dean;
 using Crux.Scheduling.Envoys;
@@ -12,7 +13,7 @@ namespace Crux.Placement.Dean;
 
 /// <summary>Runs a <see cref="DeanMachine"/>: writes shares to disk, fetches artifacts, and calls picket.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup changed, NodeContext node, PlacementReporter reporter)
+internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup changed, MoveDriver moves, NodeContext node, PlacementReporter reporter)
 {
     private readonly IPicket _picket = node.Get<IPicket>();
     private readonly IPastiche _pastiche = node.Get<IPastiche>();
@@ -39,7 +40,7 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
         // At once, because adopted processes are registering again.
         Update(() => _witness.Take(machine.Duties));
         node.Reeve.Shadowing = machine.Duties.Shadowing.ToHashSet();
-        return Loops.UntilFirstEndsAsync(cancellationToken, FollowPicketAsync, StepAsync, _witness.RunAsync);
+        return Loops.UntilFirstEndsAsync(cancellationToken, FollowPicketAsync, StepAsync, _witness.RunAsync, token => moves.RunAsync(changed.Set, token));
     }
 
     public List<string> ListNeeded()
@@ -53,6 +54,8 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
         lock (_gate)
         {
             var report = machine.Report(inventory);
+            // Before the volumes, so that a copy that becomes one just now is reported as at least one of both.
+            report.Moves = moves.Report();
             report.Volumes.AddRange(_picket.Volumes);
             report.Prepared.Add(_prepared);
             return _witness.AddTo(report);
@@ -80,6 +83,7 @@ internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup c
             _prepared = prepared ?? [];
         });
         _witness.Take(machine.Duties);
+        moves.Take(machine.Duties.Moves);
         return true;
     }
 

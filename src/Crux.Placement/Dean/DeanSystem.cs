@@ -4,6 +4,7 @@ using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket;
 using Crux.Placement.Commands;
+using Crux.Placement.Volumes;
 using Crux.Scheduling;
 using Crux.Scheduling.Dean;
 using Microsoft.AspNetCore.Builder;
@@ -13,7 +14,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Crux.Placement.Dean;
 
 /// <summary>Keeps this node's share and its own list running. It starts from what is on disk, and needs no network for that.</summary>
-internal sealed class DeanSystem(NodeContext node) : INodeSystem
+internal sealed class DeanSystem(NodeContext node) : INodeSystem, IDisposable
 {
     private readonly LocalList _localList = LocalList.Read(node.Options.List);
     private readonly PlacementReporter _reporter = new(node.Loggers);
@@ -33,6 +34,8 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
     public IEnumerable<InstanceState> Instances =>
         _driver?.Report(Inventory()) is { } report ? report.Instances.Select(instance => InstanceStates.Describe(node.Facts.Id, report.Inventory, instance)) : [];
 
+    private MoveDriver Moves { get; } = new(node);
+
     // A proctor that gets this node's reports names the disk itself.
     private string? LowDisk => _link is { IsHeard: true } ? null : Disk.Warning;
 
@@ -44,7 +47,7 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
         return system;
     }
 
-    public void AddServices(IServiceCollection services) => services.AddSingleton(this).AddSingleton<CommandDeskService>();
+    public void AddServices(IServiceCollection services) => services.AddSingleton(this).AddSingleton(Moves).AddSingleton<CommandDeskService>();
 
     public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<CommandDeskService>();
 
@@ -52,6 +55,7 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
     {
         routes.MapGrpcService<DeanPeersService>();
         routes.MapGrpcService<CommandPeersService>();
+        routes.MapGrpcService<MovePeersService>();
     }
 
     public async Task RunAsync(CancellationToken stopping)
@@ -62,10 +66,12 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem
         var stored = store.Read(out var problem);
         if (problem is not null)
             _reporter.ShareFileProblem(problem);
-        var driver = _driver = new DeanDriver(new DeanMachine(stored is null ? null : new DeanShare(stored, []), _local.Instances), store, new Wakeup(node.Clock.Time), node, _reporter);
+        var driver = _driver = new DeanDriver(new DeanMachine(stored is null ? null : new DeanShare(stored, []), _local.Instances), store, new Wakeup(node.Clock.Time), Moves, node, _reporter);
         var link = _link = new ProctorLink(driver, Disk, ReadInventoryAsync, node, _reporter);
         await Loops.UntilFirstEndsAsync(stopping, driver.RunAsync, link.RunAsync, Disk.RunAsync);
     }
+
+    public void Dispose() => Moves.Dispose();
 
     private IEnumerable<string> ListNeeded() => _driver?.ListNeeded() ?? new DeanMachine(new DeanShare(new ShareStore(node.FlockDirectory).Read(out _) ?? new(), []), []).Needed;
 

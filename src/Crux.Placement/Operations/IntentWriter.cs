@@ -92,9 +92,13 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
             ? await WriteAsync(IntentKeys.JobRequests + job.Name, [], cancellationToken)
             : throw PlacementFault.Refused($"'{name}' is a service, not a job. 'crux jobs' lists the jobs.");
 
-    // If the node still has the volume, proctor binds it again.
-    public async Task<IntentReply> ReleaseVolumeAsync(string id, CancellationToken cancellationToken) =>
-        new() { Changed = true, Revision = (await _store.CommitAsync(new([], [new(IntentKeys.Volumes + id, null), new(IntentKeys.RolloutsLock, [])]), cancellationToken)).Revision };
+    // If the node still has the volume, proctor binds it again. Without the last move's record, no old copy expires.
+    public async Task<IntentReply> ReleaseVolumeAsync(string id, CancellationToken cancellationToken)
+    {
+        InfoWrite[] move = Picket.VolumeId.TryParse(id, out var volume) ? [new(IntentKeys.Moves + volume.Owner, null)] : [];
+        InfoWrite[] writes = [new(IntentKeys.Volumes + id, null), .. move, new(IntentKeys.RolloutsLock, [])];
+        return new() { Changed = true, Revision = (await _store.CommitAsync(new([], writes), cancellationToken)).Revision };
+    }
 
     public async Task<IntentReply> RestartAsync(string name, CancellationToken cancellationToken)
     {
@@ -114,7 +118,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
         if (!request.Undo && VolumesOn(id, intent) is { Count: > 0 } volumes)
         {
             reply.Warnings.Add($"These volumes stay on the node, so their instances can't move: {string.Join(", ", volumes)}. "
-                + "Those of a statement with 'on' stop, and the others keep running. See 'crux volume ls'.");
+                + "Those of a statement with 'on' stop, and the others keep running. To move those, add --move-volumes.");
         }
         return reply;
     }

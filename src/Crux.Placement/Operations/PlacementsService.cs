@@ -12,6 +12,7 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader, L
 {
     private readonly IntentWriter _intent = new(node, reader);
     private readonly ListWriter _lists = new(node, reader);
+    private readonly MoveWriter _moves = new(node, reader);
     private readonly ProctorQueries _proctor = new(node);
 
     public override Task<IntentReply> Apply(ApplyRequest request, ServerCallContext context) =>
@@ -35,6 +36,18 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader, L
     public override Task<IntentReply> ReleaseVolume(NameRequest request, ServerCallContext context) => _intent.ReleaseVolumeAsync(request.Name, context.CancellationToken);
 
     public override Task<IntentReply> Drain(DrainRequest request, ServerCallContext context) => _intent.DrainAsync(request, context.CancellationToken);
+
+    public override async Task<IntentReply> DrainWithVolumes(DrainRequest request, ServerCallContext context)
+    {
+        await _moves.DemandProctorAsync(context.CancellationToken);
+        var reply = await _intent.DrainAsync(new(request) { Undo = false }, context.CancellationToken);
+        // They only say that the volumes stay.
+        reply.Warnings.Clear();
+        return await _moves.EmptyAsync(NodeId.Read(request.NodeId.Span), reply, context.CancellationToken);
+    }
+
+    public override Task<IntentReply> MoveVolume(MoveRequest request, ServerCallContext context) =>
+        _moves.MoveAsync(request, context.CancellationToken);
 
     public override Task<IntentReply> Rebalance(RebalanceRequest request, ServerCallContext context) => _intent.RebalanceAsync(context.CancellationToken);
 

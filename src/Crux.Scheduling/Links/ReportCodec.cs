@@ -49,6 +49,7 @@ internal sealed class ReportCodec
         Views = { rest.Views },
         Fetched = { rest.Fetched },
         Volumes = { rest.Volumes },
+        Moves = rest.Moves,
         DiskUsers = rest.DiskUsers,
         Level = rest.Level,
         StoreId = rest.StoreId,

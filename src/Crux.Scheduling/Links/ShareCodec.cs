@@ -62,6 +62,7 @@ internal sealed class ShareCodec
         Watch = { current.Watch },
         Fetch = { current.Fetch },
         Prepare = { current.Prepare },
+        Moves = { current.Moves },
         Keep = { versions.Keep },
         FilesDigests = { versions.FilesDigests },
         EnvoyValues = { versions.EnvoyValues },

@@ -13,6 +13,7 @@ internal sealed class NodeBook
 
     private NameIndex<(NodeId Node, string Id)> _instances = new();
     private NameIndex<(string Id, NodeId Node, string Path)> _volumes = new();
+    private NameIndex<(NodeId Node, int Index, ulong Id)> _seals = new(), _incoming = new();
     private NameIndex<NodeId> _callers = new();
 
     /// <summary>A step asks for these many times. A copy has none, because several threads read it.</summary>
@@ -47,6 +48,15 @@ internal sealed class NodeBook
 
     /// <summary>The volumes of a service that nodes have reported.</summary>
     public IEnumerable<(string Id, NodeId Node, string Path)> VolumesOf(string service) => _volumes[service];
+
+    /// <summary>The sealed volumes of a service that connected nodes have, once for each instance.</summary>
+    public IEnumerable<(NodeId Node, int Index, ulong Seal)> SealsOf(string service) => _seals[service].Where(it => !Away.Contains(it.Node));
+
+    /// <summary>The incoming copies of a service's volumes on connected nodes.</summary>
+    public IEnumerable<(NodeId Node, int Index, MoveProgress Copy)> IncomingOf(string service) =>
+        from it in _incoming[service]
+        where !Away.Contains(it.Node)
+        select (it.Node, it.Index, Nodes[it.Node].Report.Moves.Incoming.First(copy => copy.Id == it.Id && copy.Owner == $"{service}.{it.Index}"));
 
     /// <summary>The nodes that may have a client of a service.</summary>
     public IEnumerable<NodeId> CallersOf(string service) => _callers[service].Concat(_callers[AnyService]);
@@ -131,7 +141,20 @@ internal sealed class NodeBook
 
     // The services that depend on whether a node is connected.
     private static IEnumerable<string> Concerns(NodeRecord node) =>
-        node.Services.Concat(node.Report.Views.Select(view => view.Service)).Concat(VolumesIn(node.Report).Select(it => it.Service));
+        node.Services.Concat(node.Report.Views.Select(view => view.Service)).Concat(VolumesIn(node.Report).Select(it => it.Service))
+            .Concat(IncomingIn(node.Report).Select(it => it.Service));
+
+    private static IEnumerable<(string Service, int Index, ulong Id)> SealsIn(DeanReport? report) =>
+        Parse((report?.Volumes ?? []).Where(volume => volume.Seal != 0).Select(volume => (volume.Id, volume.Seal)));
+
+    private static IEnumerable<(string Service, int Index, ulong Id)> IncomingIn(DeanReport? report) =>
+        Parse((report?.Moves?.Incoming ?? []).Select(copy => ($"{copy.Owner}.any", copy.Id)));
+
+    private static IEnumerable<(string Service, int Index, ulong Id)> Parse(IEnumerable<(string Volume, ulong Id)> copies) =>
+        from copy in copies
+        let volume = VolumeId.TryParse(copy.Volume, out var id) ? id : default(VolumeId?)
+        where volume is not null
+        select (volume.Value.Service, volume.Value.Index, copy.Id);
 
     private static IEnumerable<(string Service, string Id, string Path)> VolumesIn(DeanReport? report) =>
         from volume in report?.Volumes ?? []
@@ -190,6 +213,10 @@ internal sealed class NodeBook
             _volumes = _volumes.Add(service, (id, node, path));
             touched.Add(service);
         }
+        _seals = Update(_seals, SealsIn);
+        _incoming = Update(_incoming, IncomingIn);
+        if (!Equals(before?.Moves, after?.Moves))
+            touched.UnionWith(IncomingIn(after).Select(it => it.Service));
         foreach (var service in CalledIn(before).Except(CalledIn(after)))
             _callers = _callers.Remove(service, node);
         foreach (var service in CalledIn(after).Except(CalledIn(before)))
@@ -197,5 +224,20 @@ internal sealed class NodeBook
 
         IEnumerable<ReeveView> viewsBefore = before?.Views ?? [], viewsAfter = after?.Views ?? [];
         touched.UnionWith(viewsBefore.Except(viewsAfter).Concat(viewsAfter.Except(viewsBefore)).Select(view => view.Service));
+
+        NameIndex<(NodeId, int, ulong)> Update(NameIndex<(NodeId, int, ulong)> index, Func<DeanReport?, IEnumerable<(string, int, ulong)>> read)
+        {
+            foreach (var (service, number, id) in read(before).Except(read(after)))
+            {
+                index = index.Remove(service, (node, number, id));
+                touched.Add(service);
+            }
+            foreach (var (service, number, id) in read(after).Except(read(before)))
+            {
+                index = index.Add(service, (node, number, id));
+                touched.Add(service);
+            }
+            return index;
+        }
     }
 }

@@ -2,6 +2,7 @@ using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Scheduling.Envoys;
 using Crux.Scheduling.Jobs;
+using Crux.Scheduling.Volumes;
 using Crux.Store;
 
 namespace Crux.Scheduling.Proctor;
@@ -19,6 +20,7 @@ internal static class Garbage
         var rollouts = intent.Rollouts.Keys.Where(name => catalog.Services.GetValueOrDefault(name)?.Requested.IsJob ?? true);
         var keys = rollouts.Select(name => IntentKeys.Rollouts + name)
             .Concat(intent.Updates.Keys.Where(name => !catalog.Services.ContainsKey(name)).Select(name => IntentKeys.Updates + name))
+            .Concat(intent.Moves.Keys.Where(owner => MoveRecords.BindingsOf(intent, owner).Count == 0).Select(owner => IntentKeys.Moves + owner))
             .Concat(JobCalendar.FindUnused(intent));
         var records = keys.Select(key => new InfoWrite(key, null)).Concat(EnvoyBoard.FindUnused(catalog));
         return records.Select(write => new InfoTransaction([], [write])).Concat(FindDocuments(intent, nowUnixMs));

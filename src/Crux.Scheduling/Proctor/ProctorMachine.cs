@@ -266,6 +266,7 @@ internal sealed class ProctorMachine
         var rollouts = _services.Unstored.Select(outcome => outcome.RolloutChange).Append(_services.Rebalancer.Completion);
         return _holds.FindWrites(Intent)
             .Concat(records.Select(write => new InfoTransaction([], [write])))
+            .Concat(_services.Unstored.SelectMany(outcome => outcome.MoveChanges))
             .Concat(rollouts.OfType<InfoTransaction>())
             .Concat(StopOrderSweep.Find(situation, _services));
     }

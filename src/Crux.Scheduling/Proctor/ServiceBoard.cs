@@ -154,9 +154,9 @@ internal sealed class ServiceBoard
     private void Record(ServiceOutcome outcome, Situation situation)
     {
         var name = outcome.Name;
-        var hasWrites = outcome.Writes.Count > 0 || outcome.RolloutChange is not null;
+        var hasWrites = outcome.Writes.Count + outcome.MoveChanges.Count > 0 || outcome.RolloutChange is not null;
         var instances = situation.Book.RecordsOf(name).Count;
-        var exists = outcome.Versions is not null || hasWrites || instances > 0;
+        var exists = outcome.Versions is not null || hasWrites || instances > 0 || outcome.Due != Instant.Never;
         Outcomes = exists ? Outcomes.SetItem(name, outcome) : Outcomes.Remove(name);
         Keep(_unstored, name, hasWrites);
         Keep(_withRecords, name, outcome.Writes.Count > 0);

@@ -67,6 +67,12 @@ internal sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
     /// <summary>The same for its rollout, with the documents that it needs; null if there are none.</summary>
     public InfoTransaction? RolloutChange { get; init; }
 
+    /// <summary>The same for the moves of its volumes.</summary>
+    public IReadOnlyList<InfoTransaction> MoveChanges { get; init; } = [];
+
+    /// <summary>What those moves wait for, by api and index.</summary>
+    public IReadOnlyDictionary<string, string> MovesWaitFor { get; init; } = ImmutableDictionary<string, string>.Empty;
+
     /// <summary>When it must be stepped again even if nothing changes.</summary>
     public Instant Due { get; init; } = Instant.Never;
 

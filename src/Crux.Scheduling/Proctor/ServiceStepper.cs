@@ -7,6 +7,7 @@ using Crux.Scheduling.Changes;
 using Crux.Scheduling.Envoys;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Jobs;
+using Crux.Scheduling.Moves;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Rollouts;
 using Crux.Scheduling.Services;
@@ -42,6 +43,7 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
         var outcome = versions?.Effective is { } service
             ? StepPlanned(FactsOf(versions, service), situation, table)
             : StepUnplanned(new ServiceOutcome(name, versions), instances, situation, table);
+        outcome = StepMoves(outcome, new MoveStep(name, situation, volumes.Moves), table);
 
         var assigned = situation.Book.InstancesOf(name);
         var isStopping = situation.Book.RecordsOf(name).Any(record => record is { Assignment: null, Report.Assignment: not null });
@@ -79,6 +81,20 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
             };
             return envoys.Gate(facts, situation.Now);
         }
+    }
+
+    private static ServiceOutcome StepMoves(ServiceOutcome outcome, MoveStep step, PlanningTable table)
+    {
+        step.Run(table, outcome.Plan);
+        if (step.Due == Instant.Never && step.Changes.Count == 0)
+            return outcome;
+        var duties = new SortedDictionary<NodeId, Duties>(outcome.Duties.ToDictionary());
+        foreach (var (node, duty) in step.Duties)
+        {
+            duties.TryAdd(node, new Duties());
+            duties[node].Moves.Add(duty);
+        }
+        return outcome with { Duties = duties, MoveChanges = step.Changes, MovesWaitFor = step.WaitsFor, Due = Instant.Min(outcome.Due, step.Due) };
     }
 
     private static HashSet<string> ListMovable(ServiceFacts facts) => facts.Service.IsJob || Healer.FindTie(facts.Service) is not null

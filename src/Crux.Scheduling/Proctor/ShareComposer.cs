@@ -133,6 +133,7 @@ internal sealed class ShareComposer(ulong epoch)
             Watch = { asked.SelectMany(it => it.Watch) },
             Fetch = { Checksums(asked.SelectMany(it => it.Fetch)) },
             Prepare = { asked.SelectMany(it => it.Prepare).ToDictionary() },
+            Moves = { asked.SelectMany(it => it.Moves) },
             Keep = { Checksums(versions.SelectMany(version => version.Checksums)) },
             Shadowing = { _shadowing.All },
         };

@@ -1,3 +1,4 @@
+using Crux.Intent;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
@@ -30,6 +31,7 @@ internal static class StateView
             Drains = { request.OnlyRefusal ? [] : situation.Intent.Drains.Select(it => DescribeDrain(it.Key, it.Value, situation.Book)) },
             Unplanned = selection.CountUnplanned(),
             LostNodes = request is { Service: "", Node: "", Horde: "", OnlySummary: false } ? LostNodeText.Of(situation, request.List) : "",
+            MovesVolumes = request.IncludeVolumes,
             IsOrdered = request.SummarizeAbove <= 0,
         };
         if (request.IncludeTroubles)
@@ -46,7 +48,7 @@ internal static class StateView
             head,
             planned.Select(outcome => Describe(outcome, situation, withHistory: request.Service.Length > 0)),
             rows.Select(row => row.Describe()),
-            request.IncludeVolumes ? DescribeVolumes(situation) : []);
+            request.IncludeVolumes ? DescribeVolumes(snapshot) : []);
     }
 
     private static string HoldingOf(Situation situation, string horde)
@@ -58,9 +60,22 @@ internal static class StateView
             : "";
     }
 
-    private static IEnumerable<VolumeState> DescribeVolumes(Situation situation) => situation.Names
-        .Where(name => situation.Intent.VolumeIds.ContainsKey(name) || situation.Book.VolumesOf(name).Any())
-        .SelectMany(name => situation.VolumesOf(name).Describe());
+    private static IEnumerable<VolumeState> DescribeVolumes(ProctorSnapshot snapshot)
+    {
+        var situation = snapshot.Situation;
+        foreach (var name in situation.Names.Where(name => situation.Intent.VolumeIds.ContainsKey(name) || situation.Book.VolumesOf(name).Any()))
+        {
+            var outcome = snapshot.Outcomes.GetValueOrDefault(name);
+            foreach (var volume in situation.VolumesOf(name).Describe())
+            {
+                var own = outcome?.MovesWaitFor.GetValueOrDefault(volume.Id[..volume.Id.LastIndexOf('.')]) ?? "";
+                // In these phases it is the instance that waits.
+                var isOfService = own.Length == 0 && volume.Move?.Record.Phase is MovePhase.Cutover or MovePhase.Starting or MovePhase.Undoing;
+                volume.Move?.WaitsFor = isOfService ? outcome?.WaitsFor ?? "" : own;
+                yield return volume;
+            }
+        }
+    }
 
     private static IEnumerable<AbsentNode> DescribeAbsent(ProctorSnapshot snapshot, string list)
     {

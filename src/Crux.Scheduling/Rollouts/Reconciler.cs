@@ -43,8 +43,24 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         foreach (var index in facts.Instances.Select(instance => instance.Assignment.Index).Except(Plan.Slots.Select(slot => slot.Index)).Order())
             RetireUnplanned(index, misplaced.GetValueOrDefault(index));
         Stops.AddRange(facts.Instances.Where(facts.Volumes.IsOnOrphan).Except(Stops).ToList());
+        FollowMoves();
         if (facts.Envoy is { IsAwaited: true } envoy)
             WaitsFor = envoy.WaitsFor;
+    }
+
+    private void FollowMoves()
+    {
+        // Until its bindings name the new node, an instance would start there with an empty volume.
+        Starts.RemoveAll(start => facts.Volumes.Moves.FindCutover(start.Slot.Index) is not null);
+        // A draining node has no slot, and gets its instance back all the same.
+        var unplanned = facts.Volumes.Interrupted.Where(it => it.Index < Plan.Wanted && Plan.Slots.All(slot => slot.Index != it.Index));
+        foreach (var slot in unplanned.Where(it => facts.At(it.Index).Count == 0 && facts.Volumes.Moves.IsConnected(it.Node)))
+        {
+            if (facts.FindObstacle(slot) is { } obstacle)
+                WaitsFor = obstacle;
+            else
+                Starts.Add((slot, Service, TrafficStage.Active));
+        }
     }
 
     // An index that has instances and no slot. Without a misplacement, a lower fixed count has given it up.

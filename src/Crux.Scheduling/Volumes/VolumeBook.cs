@@ -16,7 +16,7 @@ namespace Crux.Scheduling.Volumes;
 /// </summary>
 internal sealed class VolumeBook
 {
-    private const uint Version = 1;
+    public const uint Version = 1;
 
     private readonly string _service;
     private readonly IntentSnapshot _intent;
@@ -38,6 +38,7 @@ internal sealed class VolumeBook
             _bindings[Parse(id)] = intent.Volumes[id];
         foreach (var (id, node, path) in book.VolumesOf(service))
             _paths[(Parse(id), node)] = path;
+        Moves = new MoveBook(service, intent, book, _bindings.Keys);
         _copies = _paths.Keys.ToLookup(it => it.Id, it => it.Node);
 
         foreach (var (id, binding) in _bindings)
@@ -58,8 +59,21 @@ internal sealed class VolumeBook
         void AddHome(VolumeId id, NodeId node, string name) => _homes.TryAdd(id.Index, (node, $"the volume {id} binds it to {name}"));
     }
 
+    public MoveBook Moves { get; }
+
+    /// <summary>In a cutover the plan has the index on its new node already, so that it holds its room there.</summary>
     public IReadOnlyList<(Slot Slot, string Rule)> Bound =>
-        [.. _homes.Select(it => (new Slot(_service, it.Key, it.Value.Node), it.Value.Rule))];
+    [
+        .. _homes.Select(it => Moves.FindCutover(it.Key) is { } move
+            ? (new Slot(_service, it.Key, MoveRecords.NodeOf(move.ToId)), $"the volumes of {_service}.{it.Key} are moving to {move.To}")
+            : (new Slot(_service, it.Key, it.Value.Node), it.Value.Rule)),
+    ];
+
+    /// <summary>Where the instances that a move has stopped must start again, whether or not the plan has a place for them.</summary>
+    public IEnumerable<Slot> Interrupted =>
+        from it in Moves.Records
+        where it.Value is { Version: MoveRecords.Version, WasRunning: true, Phase: MovePhase.Starting or MovePhase.Undoing }
+        select new Slot(_service, it.Key, _homes[it.Key].Node);
 
     /// <summary>The service's assignments that may have a process, by index. Those that are being stopped are included.</summary>
     private ILookup<int, (NodeId Node, Assignment Assignment)> Live => field ??= _book.RecordsOf(_service)
@@ -79,8 +93,11 @@ internal sealed class VolumeBook
     public string? Claim(Slot slot, ListedService service)
     {
         var ids = service.Statement.Program.Volumes.Select(volume => new VolumeId(slot.Service, slot.Index, volume.Name)).ToList();
+        var moving = ids.Count > 0 ? Moves.FindObstacle(slot.Index, slot.Node) : null;
+        if (Moves.FindCutover(slot.Index) is not null)
+            return moving;
         _wanted.UnionWith(ids.Select(id => (id, slot.Node)));
-        return ids.Select(id => FindDoubt(id) ?? FindObstacle(id, slot.Node)).FirstOrDefault(obstacle => obstacle is not null);
+        return ids.Select(id => FindDoubt(id) ?? moving ?? FindObstacle(id, slot.Node)).FirstOrDefault(obstacle => obstacle is not null);
     }
 
     /// <summary>The changes to the bindings, after all claims of the step.</summary>
@@ -94,6 +111,7 @@ internal sealed class VolumeBook
             if (_bindings.TryGetValue(id, out var stored) && !(isCreated && (!stored.Created || !IsConfirmed(id))))
                 continue;
             var binding = new VolumeBinding { Version = Version, NodeId = BytesOf(node), Node = NameOf(node), Created = isCreated };
+            binding.MoveId = stored is not null && NodeOf(stored) == node ? stored.MoveId : 0;
             yield return new(IntentKeys.Volumes + id, binding.ToByteArray());
         }
         // Its node refused the instance, or the list has changed, before there was any data.
@@ -106,14 +124,15 @@ internal sealed class VolumeBook
 
     public IEnumerable<VolumeState> Describe() =>
         from it in _paths.Keys.Where(it => IsConnected(it.Node)).Union(_bindings.Select(it => (Id: it.Key, Node: NodeOf(it.Value))))
-        select new VolumeState
+        let state = new VolumeState
         {
             Id = it.Id.ToString(),
             NodeId = BytesOf(it.Node),
             Node = _book.Nodes.GetValueOrDefault(it.Node)?.Inventory.Name ?? _bindings[it.Id].Node,
             State = StateOf(it.Id, it.Node),
             Path = IsConnected(it.Node) ? _paths.GetValueOrDefault(it, "") : "",
-        };
+        }
+        select Moves.Describe(state, it.Id, it.Node, IsHome(it.Id.Index, it.Node));
 
     private static ByteString BytesOf(NodeId node) => ByteString.CopyFrom(node.ToArray());
 

@@ -165,6 +165,9 @@ internal sealed class SimulatedFlock
     /// <summary>The version of each running process of web1, such as "1112".</summary>
     public string Versions => string.Concat(Running("web1").Select(it => InstanceName.Parse(it.Status.Instance).Version).Order());
 
+    /// <summary>Lets time pass without a step.</summary>
+    public void Skip(TimeSpan time) => Now += time;
+
     public void ReplaceProctor() => Begin(default);
 
     public List<(SimulatedNode Node, InstanceStatus Status)> Running(string service) =>
@@ -197,7 +200,10 @@ internal sealed class SimulatedFlock
     private void Report(SimulatedNode node)
     {
         if (node.IsPowered)
+        {
             node.Step(Now);
+            node.Disk.Step(Nodes);
+        }
         if (node is not { IsPowered: true, IsConnected: true })
         {
             Disconnect(node.Id);

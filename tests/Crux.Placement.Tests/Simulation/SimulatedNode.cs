@@ -91,6 +91,8 @@ internal sealed class SimulatedNode(int number)
 
     public SortedSet<string> Volumes { get; } = new(StringComparer.Ordinal);
 
+    public SimulatedVolumes Disk => field ??= new(this);
+
     public int StartRequests { get; private set; }
 
     public IEnumerable<InstanceStatus> Running => _processes.Values.Select(it => it.Status).Where(status => status.Pid != 0);
@@ -103,6 +105,7 @@ internal sealed class SimulatedNode(int number)
     public void PowerOff()
     {
         (IsPowered, Dean) = (false, new DeanMachine(Dean.Share, []));
+        Disk.Restart();
         // The launcher keeps the result of a job across a reboot.
         foreach (var (id, _) in _processes.Where(it => !it.Value.Spec.Job || it.Value.Status.Phase != InstancePhase.Exited).ToList())
             _processes.Remove(id);
@@ -130,10 +133,11 @@ internal sealed class SimulatedNode(int number)
             instance.Calls = _calls.GetValueOrDefault(instance.Status.Id)?.Clone();
         report.Views.AddRange(
             Dean.Duties.Watch.Select(service => RolloutWitness.ViewOf(service, Calls.Contains(service) ? OffersOf(service) : null)));
-        report.Volumes.AddRange(Volumes.Select(id => new VolumeStatus { Id = id }));
+        report.Volumes.AddRange(Volumes.Select(Disk.Describe));
         report.Fetched.Add(Dean.Duties.Fetch.Where(_ => !IsFetchStuck).ToDictionary(sum => sum, _ => ""));
         if (Level == 0)
             return new DeanReport(report) { Level = 0, StoreId = 0, Restarted = false };
+        report.Moves = Disk.Report();
         report.Followed.AddRange(Calls);
         report.Prepared.Add(
             Dean.Duties.Prepare.ToDictionary(it => it.Key, it => DiskProblem ?? (Lacks.Contains(it.Value) ? "No such program." : "")));
@@ -150,6 +154,7 @@ internal sealed class SimulatedNode(int number)
         if (before.Take(offer, signatures) is not { } share)
             return false;
         Dean.Share = DiskProblem is null ? share : share.RefuseNew(before, DiskProblem);
+        Disk.Duties = Dean.Duties.Moves;
         SharesTaken++;
         return true;
     }
@@ -208,6 +213,8 @@ internal sealed class SimulatedNode(int number)
             StartRequests++;
             Starting?.Invoke(spec);
             var refusal = ProgramOf(spec) == "missing" || Lacks.Contains(spec.Command[0].Parts[0].Literal) ? "No such program." : Refusal;
+            if (spec.Volumes.Count > 0 && Disk.Seals.ContainsKey(SimulatedVolumes.OwnerOf(spec.Instance, spec.Index)))
+                refusal = "Its volumes are sealed.";
             if (refusal.Length == 0)
                 _processes[spec.Id] = (spec, new InstanceStatus { Id = spec.Id, Instance = spec.Instance, Index = spec.Index, Ports = { spec.Ports.ToDictionary(port => port.Name, port => port.Number) } }, Instant.Zero);
             if (refusal.Length == 0)

@@ -19,7 +19,7 @@ public sealed class EtcdEnvoyTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_sample_forms_etcd_updates_its_leader_last_replaces_a_lost_member_and_loses_no_write()
+    public async Task The_sample_forms_etcd_updates_its_leader_last_moves_a_member_replaces_a_lost_one_and_loses_no_write()
     {
         await using var flock = await RunningFlock.CreateAsync(4);
         await flock.StartAndSealAsync();
@@ -34,6 +34,10 @@ public sealed class EtcdEnvoyTests
         var order = Regex.Matches(await flock.CruxAsync("logs", "etcdenvoy1"), "Update m.*").Select(match => match.Value).ToList();
         Assert.Equal(3, order.DistinctBy(line => line.Split(' ')[1]).Count());
         Assert.DoesNotContain("the leader", order[0] + order[1]);
+
+        var left = (await flock.PsAsync("etcd3"))[0].Node;
+        await flock.CruxAsync("volume", "move", "etcd3.0.data", "--wait");
+        await flock.CruxAsync("volume", "rm", "etcd3.0.data", "--node", left);
 
         var (leader, members) = (await flock.Flock.LeaderAsync(flock.Asked, Cancel), await flock.PsAsync("etcd3"));
         var lost = members.FindIndex(member => member.Node != leader.Name && member.Node != flock.Asked.Name);

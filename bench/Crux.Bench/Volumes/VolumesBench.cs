@@ -1,0 +1,22 @@
+using System.Globalization;
+
+namespace Crux.Bench.Volumes;
+
+/// <summary>What it costs to move a volume.</summary>
+internal static class VolumesBench
+{
+    private const string SizeVariable = "CRUX_VOLUME_MIB";
+    private const int FullMebibytes = 2_048;
+
+    private static readonly int Mebibytes =
+        int.TryParse(Environment.GetEnvironmentVariable(SizeVariable), CultureInfo.InvariantCulture, out var size) ? size : FullMebibytes;
+
+    public static Bench Bench { get; } = new(
+        "volumes",
+        $"Two nodes on one disk run a server whose volume has {Mebibytes} MiB in files of 128 KiB. It rewrites 1% of them every second, "
+        + "and a client connects through 'uses' every 10 ms. The server is restarted three times and moved three times; medians count.",
+        token => MoveCosts.MeasureAsync(Mebibytes, token))
+    {
+        NotKept = Mebibytes == FullMebibytes ? null : $"Not kept, because {SizeVariable} is set.",
+    };
+}

@@ -1,0 +1,110 @@
+using Crux.Intent;
+using Crux.Intent.Snapshots;
+using Crux.Node.Systems;
+using Crux.Picket;
+using Crux.Scheduling;
+using Crux.Scheduling.Volumes;
+using Crux.Store;
+
+namespace Crux.Placement.Operations;
+
+/// <summary>Writes an operator's requests to move volumes, and to undo a move.</summary>
+internal sealed class MoveWriter(NodeContext node, IntentReader reader)
+{
+    /// <summary>How often a change is tried again when proctor has changed the move at the same time.</summary>
+    private const int MaxAttempts = 8;
+
+    /// <summary>Moves in one transaction. It suits etcd's defaults.</summary>
+    private const int MaxWrites = 50;
+
+    private readonly IGroupInfo _store = node.Get<IGroupInfo>();
+
+    private long NowUnixMs => node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public async Task<IntentReply> MoveAsync(MoveRequest request, CancellationToken cancellationToken)
+    {
+        if (!request.Cancel)
+            await DemandProctorAsync(cancellationToken);
+        return await WriteAsync(intent => IsRepeated(request, intent) ? [] : [ChangeOf(request, intent)], cancellationToken);
+    }
+
+    /// <summary>A request that no proctor takes now would begin at an upgrade, when nobody expects it.</summary>
+    public async Task DemandProctorAsync(CancellationToken cancellationToken)
+    {
+        var request = new StateRequest { IncludeVolumes = true, OnlySummary = true, Service = "-" };
+        var state = await new ProctorQueries(node).GetStateAsync(request, cancellationToken);
+        if (state.Unavailable.Length > 0)
+            throw PlacementFault.Refused(state.Unavailable);
+        if (!state.MovesVolumes)
+            throw PlacementFault.Refused("The flock's leader runs a fulcrum that can't move volumes. Upgrade it; 'crux leader' names it.");
+    }
+
+    /// <summary>Asks to move all volumes off a node, except those that belong to it. Adds that to the reply of its drain.</summary>
+    public async Task<IntentReply> EmptyAsync(NodeId drained, IntentReply reply, CancellationToken cancellationToken)
+    {
+        var staying = new SortedSet<string>(StringComparer.Ordinal);
+        // A move that proctor has undone meanwhile is not asked for again.
+        var asked = new HashSet<string>();
+        for (var batch = new List<(string Owner, InfoTransaction Change)>(); ; asked.UnionWith(batch.Select(it => it.Owner)))
+        {
+            var written = await WriteAsync(intent => (batch = [.. ListRequests(intent).Take(MaxWrites)]).ConvertAll(it => it.Change), cancellationToken);
+            if (!written.Changed)
+                break;
+            reply.MergeFrom(written);
+        }
+        if (staying.Count > 0)
+            reply.Warnings.Add($"These volumes stay on the node, because their statements have 'on': {string.Join(", ", staying)}.");
+        return reply;
+
+        IEnumerable<(string, InfoTransaction)> ListRequests(IntentSnapshot intent)
+        {
+            var tied = intent.Services.Where(service => service.Statement.On is not null).Select(service => service.Name).ToHashSet();
+            var ids = intent.Volumes.Where(it => VolumeBook.NodeOf(it.Value) == drained)
+                .Select(it => VolumeId.TryParse(it.Key, out var id) ? id : default(VolumeId?)).OfType<VolumeId>().ToList();
+            staying.UnionWith(ids.Where(id => tied.Contains(id.Service)).Select(id => id.ToString()));
+            foreach (var owner in ids.Where(id => !tied.Contains(id.Service)).Select(id => id.Owner).Except(asked))
+            {
+                if (MoveRecords.TryRequest(intent, owner, to: "", NowUnixMs, out _) is { } move)
+                    yield return (owner, MoveRecords.Store(intent, owner, new(move) { ForDrain = true }));
+            }
+        }
+    }
+
+    // So that an operator can wait for it again, or add --force.
+    private static bool IsRepeated(MoveRequest request, IntentSnapshot intent) =>
+        !request.Cancel && VolumeId.TryParse(request.Volume, out var id) && intent.Volumes.ContainsKey(request.Volume)
+        && intent.Moves.GetValueOrDefault(id.Owner) is { } move && (move.CanUndo() || move.Phase == MovePhase.Starting)
+        && (request.To.Length == 0 || request.To == move.To);
+
+    private InfoTransaction ChangeOf(MoveRequest request, IntentSnapshot intent)
+    {
+        if (!VolumeId.TryParse(request.Volume, out var id) || !intent.Volumes.ContainsKey(request.Volume))
+            throw PlacementFault.Refused($"There is no volume '{HordeNames.LocalOf(request.Volume)}'. 'crux volume ls' lists them.");
+        if (!request.Cancel)
+        {
+            var move = MoveRecords.TryRequest(intent, id.Owner, request.To, NowUnixMs, out var problem);
+            return MoveRecords.Store(intent, id.Owner, move ?? throw PlacementFault.Refused(problem));
+        }
+        return intent.Moves.GetValueOrDefault(id.Owner) switch
+        {
+            { } move when move.CanUndo() => MoveRecords.Store(intent, id.Owner, move.Undo("An operator has cancelled it.")),
+            { Phase: MovePhase.Starting or MovePhase.Done } move => throw PlacementFault.Refused(
+                $"It is on {move.To} already. To go back, run 'crux volume move {HordeNames.LocalOf(request.Volume)} --to {move.From}'."),
+            _ => throw PlacementFault.Refused("That volume is not moving."),
+        };
+    }
+
+    private async Task<IntentReply> WriteAsync(Func<IntentSnapshot, List<InfoTransaction>> decide, CancellationToken cancellationToken)
+    {
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            var changes = decide(await reader.ReadAsync(cancellationToken));
+            if (changes.Count == 0)
+                return new IntentReply();
+            var all = new InfoTransaction([.. changes.SelectMany(it => it.Conditions)], [.. changes.SelectMany(it => it.Writes)]);
+            if (await _store.CommitAsync(all, cancellationToken) is { Succeeded: true } outcome)
+                return new IntentReply { Changed = true, Revision = outcome.Revision };
+        }
+        throw PlacementFault.Refused("The move kept changing, so nothing was written. Try again.");
+    }
+}

@@ -1,0 +1,14 @@
+namespace Crux.Placement.Volumes;
+
+/// <summary>What one run of rsync is for.</summary>
+internal enum CopyKind
+{
+    /// <summary>It copies while the instance runs.</summary>
+    Early,
+
+    /// <summary>It copies sealed volumes.</summary>
+    Last,
+
+    /// <summary>It changes nothing, and names what differs from the sealed volumes.</summary>
+    Comparison,
+}

@@ -1,0 +1,46 @@
+using Crux.Picket.Volumes;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Crux.Placement.Volumes;
+
+/// <summary>Carries bytes between a program and a call. If a program's socket fails, it has exited, and its exit code tells why.</summary>
+internal static class CopyStreams
+{
+    private const int ChunkBytes = 256 << 10;
+
+    /// <summary>Until the program's output ends.</summary>
+    public static async Task SendAsync(VolumeProcess from, IAsyncStreamWriter<CopyPart> to, CancellationToken cancellationToken)
+    {
+        var buffer = new byte[ChunkBytes];
+        while (await ReadAsync(from, buffer, cancellationToken) is > 0 and var count)
+            await to.WriteAsync(new CopyPart { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, count)) }, cancellationToken);
+    }
+
+    /// <summary>0 at the end of the output.</summary>
+    public static async ValueTask<int> ReadAsync(VolumeProcess from, Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await from.Stream.ReadAsync(buffer, cancellationToken);
+        }
+        catch (IOException)
+        {
+            return 0;
+        }
+    }
+
+    /// <summary>False if the program has closed its input.</summary>
+    public static async ValueTask<bool> TryWriteAsync(VolumeProcess to, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await to.Stream.WriteAsync(data, cancellationToken);
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+}
