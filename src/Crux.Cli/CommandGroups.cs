@@ -11,7 +11,7 @@ internal static partial class CommandGroups
     private static readonly (string Title, string[] Commands)[] Groups =
     [
         ("Run programs", ["run", "begat", "publish", "import", "plan", "apply", "update", "delete", "restart", "rebalance", "hold", "job", "khan"]),
-        ("Inspect programs", ["ps", "logs", "jobs", "exec", "connect", "why", "whatif", "lists", "muster", "services", "lookup", "health"]),
+        ("Inspect programs", ["ps", "logs", "jobs", "exec", "connect", "ingress", "why", "whatif", "lists", "muster", "services", "lookup", "health"]),
         ("Set up and secure a flock", ["secret", "flock", "node", "operator", "horde", "trust", "key", "audit"]),
         ("Inspect and troubleshoot a flock", ["status", "doctor", "members", "leader", "boot", "watch", "log"]),
         ("Monitor", ["dashboard", "top", "events", "calls", "bundle"]),

@@ -88,6 +88,7 @@ internal static class CruxCommand
             Placement.VolumeCommand.Create(terminal, options),
             Placement.ExecCommand.Create(terminal, options),
             Placement.ConnectCommand.Create(terminal, options),
+            Ingress.IngressCommand.Create(terminal, options),
             Placement.KhanCommand.Create(terminal, options),
             Files.PublishCommand.Create(terminal, options),
             Files.MusterCommand.Create(terminal, options),

@@ -24,6 +24,7 @@ internal static class BuiltInSystems
         new("dns", context => new Picket.Dns.DnsSystem(context)),
         PlacementSystems.Dean,
         PlacementSystems.Proctor,
+        new("ingress", context => new Ingress.IngressSystem(context)),
         new(OverlaySystem.Name, context => new OverlaySystem(context)),
     ];
 }

@@ -60,6 +60,7 @@ internal sealed partial class CruxJson : JsonSerializerContext
             new Hordes.HordesJson(),
             new Overlay.OverlayJson(),
             new Placement.PlacementJson(),
+            new Ingress.IngressJson(),
             new Info.InfoJson(),
             new Monitoring.MonitoringJson(),
             new Files.FilesJson(),

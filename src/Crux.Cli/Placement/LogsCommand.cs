@@ -14,6 +14,8 @@ internal static class LogsCommand
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
         var name = UnsetVariable.Refuse(new Argument<string>("NAME") { Description = "A service, or one instance as 'crux ps' shows it: web1, web1.0" });
+        name.Arity = ArgumentArity.ZeroOrOne;
+        var access = new Option<bool>("--access") { Description = "Show the requests that the ingress has served instead; NAME is then optional" };
         var follow = new Option<bool>("--follow", "-f") { Description = "Go on with new output, and new instances, until Ctrl-C" };
         var tail = new Option<uint>("--tail") { Description = "How many earlier lines of each instance", HelpName = "N", DefaultValueFactory = _ => DefaultTail };
         var node = new Option<string?>("--node") { Description = "Only this node", HelpName = "NAME" };
@@ -24,13 +26,15 @@ internal static class LogsCommand
         var command = new TaughtCommand("logs", "Shows the output of a service's instances, from any node.")
         {
             Arguments = { name },
-            Options = { follow, tail, node, all, since, grep, times },
+            Options = { follow, tail, node, all, since, grep, times, access },
             Examples = [("crux logs web1 -f", "of all its instances"), ("crux logs web1.0 --tail 1000", "of one"), ("crux logs web1 --since 1h --grep '(?i)error'", "search")],
         };
         command.SetAction((parsed, token) =>
         {
             var run = new CommandRun(terminal, options, parsed);
-            var (service, index) = Split(parsed.GetValue(name)!);
+            if (parsed.GetValue(name) is null && !parsed.GetValue(access))
+                return Task.FromResult(run.Fail(ExitCode.Usage, "Name a service; 'crux ps' lists them. See 'crux logs --help'."));
+            var (service, index) = Split(parsed.GetValue(name) ?? "");
             var request = new LogRequest
             {
                 Service = service,
@@ -43,7 +47,11 @@ internal static class LogsCommand
             };
             if (index is not null)
                 request.Index = index.Value;
-            return run.FollowAsync(end => run.AskAsync((connection, stop) => ShowAsync(new PlacementClient(run, connection), request, index, parsed.GetValue(times), stop), end), token);
+            return run.FollowAsync(end => run.AskAsync((connection, stop) => ReadAsync(new PlacementClient(run, connection), stop), end), token);
+
+            Task<int> ReadAsync(PlacementClient client, CancellationToken stop) => parsed.GetValue(access)
+                ? Ingress.AccessLogs.ShowAsync(client, request, stop)
+                : ShowAsync(client, request, index, parsed.GetValue(times), stop);
         });
         return command;
     }

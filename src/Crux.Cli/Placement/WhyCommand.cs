@@ -21,12 +21,16 @@ internal static class WhyCommand
             if (state.Unavailable.Length > 0)
                 throw new Failure(ExitCode.Refused, state.Unavailable);
             PlacementText.DemandPlanned(state, wanted);
+            if (wanted == "ingress" && state.Services.Count == 0)
+                return await Ingress.IngressCommand.ShowAsync(client, stop);
             var service = state.Services.FirstOrDefault() ?? throw new Failure(ExitCode.No, DescribeUnlisted(wanted, state));
+            var routes = await Ingress.RouteText.FindAsync(client, service.Name, stop);
             run.Answer(
                 () => new ExplanationJson(
                     service.Name, service.List, service.Instance, service.Statement, service.Wanted, service.Ready, service.Unplaced, state.Nodes, RuleEffectJson.Of(service.Rules),
                     service.WaitsFor, service.Refusal, InstanceJson.Of(state.Instances), new(service.EnvoyValues), [.. service.Healing]),
-                screen => Write(screen, state, service));
+                screen => Write(screen, state, service, [.. routes?.Routes ?? []]));
+            Ingress.RouteText.Warn(run, routes);
             run.Warn(state.Holding);
             PlacementText.WarnOfProctor(run, state);
             foreach (var instance in PlacementText.InOrder(state.Instances).Where(it => it.OutOfPlace.Length > 0).Take(MaxOutOfPlaceShown))
@@ -59,6 +63,15 @@ internal static class WhyCommand
         InstanceSummary.Ensure(summary, new StateRequest { SummarizeAbove = SummaryText.MaxInstances });
         SummaryText.Write(terminal, summary);
         terminal.Out.WriteLine(new Cell($"'crux ps {service.Name}' lists all {state.Instances.Count} instances.").Text);
+    }
+
+    private static void Write(Terminal terminal, PlacementState state, ServiceState service, List<Crux.Ingress.RouteState> routes)
+    {
+        Write(terminal, state, service);
+        if (routes.Count == 0)
+            return;
+        terminal.Out.WriteLine();
+        Ingress.RouteText.WriteRoutes(terminal, routes);
     }
 
     private static void Write(Terminal terminal, PlacementState state, ServiceState service)

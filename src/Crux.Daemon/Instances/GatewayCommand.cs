@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Crux.Picket.Gateway;
+using Crux.Ingress;
 
 namespace Crux.Daemon.Instances;
 
@@ -10,7 +10,7 @@ internal static class GatewayCommand
     {
         var launcher = new Option<string>("--launcher") { Description = "The launcher's folder.", HelpName = "DIRECTORY", Required = true };
         var folder = new Option<string>("--folder") { Description = "The node's folder for its gateway.", HelpName = "DIRECTORY", Required = true };
-        var command = new Command("gateway", "Carries the connections of 'uses' and 'crux connect'. The launcher starts it when the node needs it.")
+        var command = new Command("gateway", "Carries the connections of 'uses', 'crux connect' and routes. The launcher starts it when the node needs it.")
         {
             launcher, folder,
         };
@@ -19,7 +19,7 @@ internal static class GatewayCommand
         {
             try
             {
-                await GatewayHost.RunAsync(parsed.GetRequiredValue(launcher), parsed.GetRequiredValue(folder), isSupervised: true, asked);
+                await IngressGateway.RunAsync(parsed.GetRequiredValue(launcher), parsed.GetRequiredValue(folder), asked);
                 return ExitCode.Ok;
             }
             catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or OperationCanceledException)

@@ -14,6 +14,11 @@ internal static class InsideSockets
     public static Task<List<SafeSocketHandle>> AskAsync(string launcherFolder, string id, int count) =>
         Task.Run(() => Ask(launcherFolder, new SocketsCall { Id = id, Count = count }));
 
+    /// <summary>Gets a socket that listens on a port of the node.</summary>
+    /// <exception cref="InstanceRefusedException">The port is in use, or the launcher can't be reached.</exception>
+    public static Task<Socket> ListenAsync(string launcherFolder, System.Net.IPEndPoint address) =>
+        Task.Run(() => new Socket(Ask(launcherFolder, new SocketsCall { Listen = $"{address}" })[0]));
+
     /// <summary>Connects such a socket to the instance's own address. Programs often trust callers from 127.0.0.1.</summary>
     public static async Task<Socket> ConnectAsync(SafeSocketHandle handle, NetworkState network, int port, CancellationToken cancellationToken)
     {

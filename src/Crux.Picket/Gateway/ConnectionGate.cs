@@ -30,13 +30,24 @@ internal sealed class ConnectionGate(NodeLink node, LauncherWatch launcher, Open
         node.Count(verdict);
         if (verdict.Problem.Length > 0)
             throw new IOException(verdict.Problem);
-        var port = PortMap.Reached(view.Spec, view.State.Ports, request.Port)
+        var port = FindNamedPort(view, request) ?? PortMap.Reached(view.Spec, view.State.Ports, request.Port)
             ?? throw new IOException(request.Port == 0 ? "It has no 'port' line for TCP." : $"It has no 'port' line for TCP port {request.Port}.");
         return open.Watch(await ConnectAsync(view, request.Entry, port, cancellationToken), from, host, IsAllowed);
 
         bool IsAllowed(GatewayFacts facts) =>
             (ReferenceEquals(facts.Rules, judged.Rules) && ReferenceEquals(facts.State.Peers, judged.State.Peers))
             || ConnectionRules.Judge(facts, from, request.Caller, request.Instance).Problem.Length == 0;
+    }
+
+    // Null if the request goes by number, or to the first port.
+    private static int? FindNamedPort(InstanceView view, TunnelRequest request)
+    {
+        foreach (var name in request.PortNames.TakeWhile(name => name.Length > 0))
+        {
+            if (view.Spec.Ports.FirstOrDefault(port => port.Name == name && !port.Udp) is { } port)
+                return PortMap.Inside(view.Spec, view.State.Ports, port);
+        }
+        return request.PortNames.Count == 0 || request.PortNames.Contains("") ? null : throw new IOException("It lacks the route's port.");
     }
 
     private async Task<SocketEnd> ConnectAsync(InstanceView view, string entry, int port, CancellationToken cancellationToken)

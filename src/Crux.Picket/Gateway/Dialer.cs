@@ -29,7 +29,7 @@ internal sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tu
             limit.CancelAfter(AttemptLimit);
             try
             {
-                return (await OpenAsync(caller, entry, port, limit.Token), entry);
+                return (await OpenAsync(caller, entry, port, portNames: [], limit.Token), entry);
             }
             catch (Exception problem) when (ConnectionEnd.IsBreak(problem) && !cancellationToken.IsCancellationRequested)
             {
@@ -45,6 +45,14 @@ internal sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tu
         throw new IOException(first ?? $"No instance of {name} serves. See 'crux lookup {name}'.");
     }
 
+    /// <summary>Whether a connection leads to the listener of the Crux library, which speaks HTTP/2 only.</summary>
+    public static bool IsDirect(RouteEntry entry, IReadOnlyList<string> portNames) => !entry.KeyHash.IsEmpty && portNames is [] or ["", ..];
+
+    /// <summary>Opens a connection to one instance. It may fail with any exception of <see cref="ConnectionEnd.IsBreak"/>.</summary>
+    /// <param name="portNames">As in <see cref="TunnelRequest.PortNames"/>.</param>
+    public Task<ConnectionEnd> OpenAsync(string caller, RouteEntry entry, IReadOnlyList<string> portNames, CancellationToken cancellationToken) =>
+        OpenAsync(caller, entry, port: 0, portNames, cancellationToken);
+
     private void NoteGone(RouteEntry entry)
     {
         if (_gone.Count >= MaxGone)
@@ -52,12 +60,13 @@ internal sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tu
         _gone[(entry.Node, entry.Id)] = true;
     }
 
-    private async Task<ConnectionEnd> OpenAsync(string caller, RouteEntry entry, int port, CancellationToken cancellationToken)
+    private async Task<ConnectionEnd> OpenAsync(
+        string caller, RouteEntry entry, int port, IReadOnlyList<string> portNames, CancellationToken cancellationToken)
     {
         var facts = node.Facts;
         if (!facts.IsTrusted(entry.Node, Libc.BootMs))
             throw new IOException("Its node has left the flock.");
-        if (!entry.KeyHash.IsEmpty)
+        if (IsDirect(entry, portNames))
             return await OpenDirectAsync(caller, entry, cancellationToken);
         var request = new TunnelRequest
         {
@@ -66,6 +75,7 @@ internal sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tu
             Entry = entry.Id,
             Instance = entry.Instance,
             Port = port,
+            PortNames = { portNames },
             Reusable = true,
         };
         return entry.Node == facts.State.Node

@@ -74,6 +74,7 @@ internal sealed class GatewayFacts
             Rules = update.Rules ?? State.Rules,
             Peers = update.Peers ?? State.Peers,
             Membership = membership,
+            Ingress = update.Ingress ?? State.Ingress,
         };
         return new(state, this);
     }

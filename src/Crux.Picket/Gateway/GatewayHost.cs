@@ -6,8 +6,8 @@ using Crux.Picket.Proxy;
 
 namespace Crux.Picket.Gateway;
 
-/// <summary>The process that carries a node's connections of <c>uses</c> and <c>crux connect</c>: <c>fulcrum gateway</c>.</summary>
-public sealed class GatewayHost : IDisposable
+/// <summary>The process that carries a node's connections of <c>uses</c>, <c>crux connect</c> and routes: <c>fulcrum gateway</c>.</summary>
+internal sealed class GatewayHost : IDisposable
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1), EndPeriod = TimeSpan.FromMilliseconds(100);
 
@@ -28,8 +28,9 @@ public sealed class GatewayHost : IDisposable
     private readonly RoutePreparer _preparer;
     private readonly ListenerTable _table;
     private readonly ListenerDriver _listeners;
+    private readonly IngressPorts _ingress;
 
-    private GatewayHost(string launcherFolder, GatewayFolder folder, Predecessor predecessor, CancellationToken stopping)
+    private GatewayHost(string launcherFolder, GatewayFolder folder, Predecessor predecessor, HttpSide.Starter? http, CancellationToken stopping)
     {
         _stopping = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         _retiring = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
@@ -47,24 +48,25 @@ public sealed class GatewayHost : IDisposable
         _dialer = new(_node, gate, new TunnelClient(_node, _tunnels, _open), _identity, _open);
         _preparer = new(_tunnels, _identity, _retiring.Token);
         _table = new(predecessor.Sockets);
+        _ingress = new(_table, launcherFolder, http is null ? null : () => http(_node, _dialer, folder, _retiring.Token));
+        _node.TakeIngressReport = () => _ingress.Side?.TakeReport();
         var resolver = new Resolver();
         var server = new TunnelServer(_node, _certificate, gate, _retiring.Token, _stopping.Token);
-        _listeners = new(_table, launcherFolder, folder, new UsePorts(_node, _dialer, resolver, _stopping.Token), resolver, server);
+        _listeners = new(_table, launcherFolder, folder, new UsePorts(_node, _dialer, resolver, _stopping.Token), resolver, server, _ingress);
     }
 
     /// <summary>Runs a gateway. It returns when it has been replaced or is no longer wanted, and its last connection has ended.</summary>
     /// <param name="folder">The folder that the node has prepared for it.</param>
-    /// <param name="isSupervised">False if it runs inside the daemon, because the launcher is too old to start it.</param>
+    /// <param name="http">Null if it runs inside the daemon, because the launcher is too old to start it.</param>
     /// <param name="stopping">Resets all connections.</param>
     /// <exception cref="IOException">The folder can't be used, or the running gateway does not hand over.</exception>
-    public static async Task RunAsync(string launcherFolder, string folder, bool isSupervised, CancellationToken stopping)
+    public static async Task RunAsync(string launcherFolder, string folder, HttpSide.Starter? http, CancellationToken stopping)
     {
         using var predecessor = await Predecessor.AskAsync(new(folder), stopping);
-        using var host = new GatewayHost(launcherFolder, new(folder), predecessor, stopping);
-        await host.RunAsync(predecessor, isSupervised);
+        using var host = new GatewayHost(launcherFolder, new(folder), predecessor, http, stopping);
+        await host.RunAsync(predecessor, isSupervised: http is not null);
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _identity.Dispose();
@@ -88,6 +90,7 @@ public sealed class GatewayHost : IDisposable
         await _table.KeepOnlyAsync([]);
         _tunnels.CloseAll();
         _spares.KeepOnly([]);
+        await (_ingress.Side?.DisposeAsync() ?? ValueTask.CompletedTask);
         await first;
     }
 
@@ -132,7 +135,8 @@ public sealed class GatewayHost : IDisposable
                 .Where(view => view is { Spec.Beside: null or { OwnNetwork: true }, State: { Network: not null, Phase: not InstancePhase.Stopped } }).ToList();
             _node.Report(facts, await _listeners.UpdateAsync(facts, inside, ServeLocalAsync));
             var uses = inside.SelectMany(view => view.Spec.Uses.Select(use => (UsePorts.CallerOf(view.Spec), use.Service)));
-            _preparer.Prepare(facts, uses.Concat(facts.State.HostUses.Select(use => (use.Caller, use.Service))));
+            var others = facts.State.HostUses.Concat(facts.State.Ingress?.Uses ?? []);
+            _preparer.Prepare(facts, uses.Concat(others.Select(use => (use.Caller, use.Service))));
             _spares.KeepOnly(inside.Select(view => view.State.Network));
             _tunnels.Sweep();
             return true;

@@ -9,7 +9,7 @@ namespace Crux.Picket.Gateway;
 /// <summary>Opens and closes the gateway's listeners to match the node's instances.</summary>
 /// <remarks>Not thread-safe.</remarks>
 internal sealed class ListenerDriver(
-    ListenerTable table, string launcherFolder, GatewayFolder folder, UsePorts uses, Resolver resolver, TunnelServer tunnels)
+    ListenerTable table, string launcherFolder, GatewayFolder folder, UsePorts uses, Resolver resolver, TunnelServer tunnels, IngressPorts ingress)
 {
     private const string Tunnels = "tunnels";
 
@@ -36,6 +36,7 @@ internal sealed class ListenerDriver(
             wanted.Add($"network {view.State.Network.Namespace} {view.Spec.Id}");
             await table.EnsureAsync(wanted[^1], () => BorrowAsync(view.Spec.Id), (sockets, token) => ServeAsync(view.Spec, sockets, token));
         }
+        wanted.AddRange(await ingress.UpdateAsync(facts, listening));
         await table.KeepOnlyAsync(wanted);
         return listening;
 

@@ -30,6 +30,9 @@ internal sealed class NodeLink(GatewayFolder folder, GatewayFacts first)
 
     public GatewayFacts Facts => _facts.Current;
 
+    /// <summary>Called only while a daemon listens. Set it before <see cref="RunAsync"/>.</summary>
+    public Func<Google.Protobuf.ByteString?> TakeIngressReport { get; set; } = () => null;
+
     public IAsyncEnumerable<GatewayFacts> WatchAsync(CancellationToken cancellationToken) => _facts.WatchAsync(cancellationToken);
 
     public async Task RunAsync(CancellationToken stopping)
@@ -141,6 +144,7 @@ internal sealed class NodeLink(GatewayFolder folder, GatewayFacts first)
                 _report = new();
                 _seen.Clear();
             }
+            report.Ingress = TakeIngressReport() ?? report.Ingress;
             if (report.CalculateSize() > 0)
                 await stream.WriteAsync(Wire.Frame(report), cancellationToken);
         }

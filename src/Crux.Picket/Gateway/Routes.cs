@@ -73,6 +73,8 @@ internal static class Routes
             NextKeyHash = BytesOf(entry.NextKeyHash),
             Tier = offer.Tier,
             Share = Staging.Of(entry) is { Stage: TrafficStage.Trial } staging ? staging.Share : 0,
+            PlacedId = Staging.Of(entry)?.Id ?? "",
+            Degraded = entry.Status != ServiceStatus.Serving,
         };
     }
 

@@ -224,6 +224,12 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
 
     private void LendSockets(SocketsCall call, NetworkStream stream)
     {
+        if (call.Listen.Length > 0)
+        {
+            using var listener = NodeListeners.Open(call.Listen);
+            Send([listener.SafeHandle]);
+            return;
+        }
         var id = supervisor.Table.Find(call.Id) is { } instance ? SidecarRules.NetworkOf(instance.Spec) : call.Id;
         var network = site.Networks.Find(id) ?? throw new InstanceRefusedException("the instance has no private network now");
         if (call.Count > 0)

@@ -55,6 +55,12 @@ public abstract class ConnectionEnd : IDisposable
         GC.SuppressFinalize(this);
     }
 
+    /// <summary>For a caller that makes its own use of the bytes. See <see cref="ReadAsync"/>.</summary>
+    internal ValueTask<int> TakeAsync(Memory<byte> buffer, CancellationToken cancellationToken) => ReadAsync(buffer, cancellationToken);
+
+    /// <summary>See <see cref="WriteAsync"/>.</summary>
+    internal ValueTask GiveAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken) => WriteAsync(data, cancellationToken);
+
     /// <summary>Frees what it holds.</summary>
     protected virtual void Close()
     {

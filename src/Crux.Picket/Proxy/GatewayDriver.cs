@@ -30,6 +30,7 @@ internal sealed class GatewayDriver
     private readonly ConcurrentDictionary<StartingInstance, bool> _starting = [];
     private long _serial, _wantedUntilMs, _seenMs = long.MaxValue;
     private volatile string? _failure;
+    private volatile IngressState? _ingress;
 
     public GatewayDriver(NodeContext node, PicketSystem picket, PicketReporter reporter)
     {
@@ -44,6 +45,19 @@ internal sealed class GatewayDriver
     public GatewayFolder Folder { get; }
 
     public GatewayStates States { get; }
+
+    public GatewayLinks Links => _links;
+
+    /// <summary>What the gateway needs to serve routes. While it is null, a running gateway keeps what it has.</summary>
+    public IngressState? Ingress
+    {
+        get => _ingress;
+        set
+        {
+            _ingress = value;
+            _changes.Writer.TryWrite(true);
+        }
+    }
 
     public IEnumerable<string> Warnings => _starter.IsInside
         ? Troubles.Append("The launcher is of release 0.2.0, so a restart of fulcrum breaks the connections of 'uses'. Upgrade the package.")
@@ -61,14 +75,14 @@ internal sealed class GatewayDriver
         }
     }
 
-    private string NotRunning => "The gateway is not running, so 'uses' and the names of private networks fail. "
+    private string NotRunning => "The gateway is not running, so 'uses', routes and the names of private networks fail. "
         + (_failure ?? $"Read {GatewayKeeper.LogIn(_picket.Link.Folder)}.");
 
     private IEnumerable<(InstanceSpec Spec, uint User)> Instances => _starting.Keys.Select(it => (it.Spec, it.User))
         .Concat(_picket.Board.Current.Where(it => it.Status.Phase != InstancePhase.Stopped).Select(it => (it.View.Spec, it.View.State.User)));
 
     // Other nodes call its ports without asking again, so a gateway that has been started stays for them.
-    private bool IsWanted => Libc.BootMs < Volatile.Read(ref _wantedUntilMs) || Instances.Any(
+    private bool IsWanted => Libc.BootMs < Volatile.Read(ref _wantedUntilMs) || _ingress is { HttpPort: > 0 } || Instances.Any(
         it => it.Spec.PrivateNetwork || it.Spec.Uses.Count > 0 || (it.Spec.Ports.Count > 0 && (_picket.Last.HasGateway || _starter.IsInside)));
 
     public Task RunAsync(CancellationToken stopping) =>
@@ -200,9 +214,12 @@ internal sealed class GatewayDriver
             var serial = Volatile.Read(ref _serial);
             var instances = Instances.ToList();
             var used = instances.SelectMany(it => it.Spec.Uses.Select(use => (Horde: HordeNames.HordeOf(it.Spec.Instance), use.Service))).ToHashSet();
+            var ingress = _ingress;
+            used.UnionWith(ingress?.Uses.Select(use => (HordeNames.HordeOf(use.Caller), use.Service)) ?? []);
             watches.Follow([.. used.SelectMany(it => States.QueryOf(it.Horde, it.Service).Candidates).Select(selector => selector.ToString())]);
             var state = await States.ComposeAsync(used, cancellationToken);
             state.Serial = serial;
+            state.Ingress = ingress;
             state.HostUses.AddRange(ListHostUses(instances));
             // The gateway keeps a node that has left for as long as it may return.
             foreach (var left in _callers.Keys.Where(id => _node.View.Current.Find(id) is null))

@@ -22,6 +22,9 @@ internal sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
     private long _logAtMs;
     private int _count;
 
+    /// <summary>Raised on any thread with what a gateway has counted of routes.</summary>
+    public event Action<ByteString>? IngressReported;
+
     /// <summary>What the newest gateway has reported last.</summary>
     public OpenListeners Listening => _listening.Current;
 
@@ -91,6 +94,8 @@ internal sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
     {
         if (report.Listening is { } listening)
             _listening.Publish(listening);
+        if (!report.Ingress.IsEmpty)
+            IngressReported?.Invoke(report.Ingress);
         foreach (var seen in report.Seen)
             Count(seen);
         if (report.Refusal is { } refusal && Libc.BootMs >= _logAtMs)

@@ -65,7 +65,7 @@ internal sealed class GatewayStarter(PicketSystem picket, GatewayFolder folder)
             if (picket.Last.Features.Contains(LauncherFeatures.Gateway))
                 await picket.Link.AskAsync(new Request { Gateway = _call }, cancellationToken);
             else if (!IsInside)
-                _inside = GatewayHost.RunAsync(picket.Link.Folder, folder.Root, isSupervised: false, cancellationToken);
+                _inside = GatewayHost.RunAsync(picket.Link.Folder, folder.Root, http: null, cancellationToken);
             return true;
         }
         catch (InstanceRefusedException)

@@ -34,6 +34,7 @@ internal sealed class GatewayStates(NodeContext node)
             Rules = Equals(state.Rules, last.Rules) ? null : state.Rules,
             Peers = Equals(state.Peers, last.Peers) ? null : state.Peers,
             Membership = Equals(state.Membership, last.Membership) ? null : state.Membership,
+            Ingress = Equals(state.Ingress, last.Ingress) ? null : state.Ingress,
         };
     }
 

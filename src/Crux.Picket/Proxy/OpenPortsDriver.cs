@@ -5,8 +5,10 @@ using Crux.Picket.Protocol;
 
 namespace Crux.Picket.Proxy;
 
-/// <summary>Lets private networks reach the services on their own node that use the Crux library. Those check each caller themselves.</summary>
-internal sealed class OpenPortsDriver(NodeContext node, PicketSystem picket)
+/// <summary>
+/// Lets private networks reach the ingress of their own node, and its services that use the Crux library. Those check each caller themselves.
+/// </summary>
+internal sealed class OpenPortsDriver(NodeContext node, PicketSystem picket, GatewayDriver gateway)
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(250);
 
@@ -16,7 +18,7 @@ internal sealed class OpenPortsDriver(NodeContext node, PicketSystem picket)
         while (await picket.Board.WatchAsync(stopping).AnyAsync(instances => instances.Any(IsPrivate), stopping))
         {
             var losses = picket.Link.Losses;
-            var ports = picket.Board.Entries.Where(IsOwnListener).Select(entry => (int)entry.Address.Port).Distinct().Order().ToList();
+            var ports = picket.Board.Entries.Where(IsOwnListener).Select(entry => (int)entry.Address.Port).Union(IngressPorts()).Order().ToList();
             try
             {
                 if (losses != sent.Losses || !ports.SequenceEqual(sent.Ports))
@@ -32,6 +34,12 @@ internal sealed class OpenPortsDriver(NodeContext node, PicketSystem picket)
     }
 
     private static bool IsPrivate(TrackedInstance instance) => instance.View.Spec.PrivateNetwork && instance.Status.Phase != InstancePhase.Stopped;
+
+    // Not while another program has one of them.
+    private int[] IngressPorts() =>
+        gateway is { Ingress: { HttpPort: > 0 } ingress, Links: { IsConnected: true, Listening.IngressProblems.Count: 0 } }
+            ? [ingress.HttpPort, ingress.HttpsPort]
+            : [];
 
     // An instance chooses the port that it registers. It must not open another program's port that way.
     private bool IsOwnListener(ServiceEntry entry)

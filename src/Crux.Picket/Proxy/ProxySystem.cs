@@ -18,9 +18,11 @@ public sealed class ProxySystem : INodeSystem
         var picket = node.Get<PicketSystem>();
         _node = node;
         _gateway = new GatewayDriver(node, picket, new PicketReporter(node.Loggers.CreateLogger("Crux.Picket")));
-        _ports = new OpenPortsDriver(node, picket);
+        _ports = new OpenPortsDriver(node, picket, _gateway);
         picket.Starting = _gateway.ReserveAsync;
     }
+
+    internal GatewayDriver Gateway => _gateway;
 
     /// <inheritdoc/>
     public IReadOnlyList<Google.Protobuf.Reflection.ServiceDescriptor> OperatorServices => [ProxyDesk.Descriptor];

@@ -28,6 +28,8 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem, IDisposable
     public IEnumerable<string> Warnings =>
         _local.Warnings.Concat(new[] { _driver?.DiskProblem, LowDisk }.OfType<string>()).Concat(_link?.Warnings ?? []);
 
+    public IngressLink Ingress { get; } = new();
+
     public DiskWatch Disk { get; } = new(node);
 
     /// <summary>This node's instances, without asking proctor.</summary>

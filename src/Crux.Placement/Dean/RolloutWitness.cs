@@ -12,6 +12,7 @@ internal sealed class RolloutWitness(NodeContext node, Wakeup changed)
 {
     private static readonly TimeSpan BusyPeriod = TimeSpan.FromMilliseconds(50), IdlePeriod = TimeSpan.FromSeconds(1), RetryDelay = TimeSpan.FromSeconds(2);
 
+    private readonly IngressLink _ingress = node.Get<DeanSystem>().Ingress;
     private readonly Wakeup _wakeup = new(node.Clock.Time);
     private readonly ConcurrentDictionary<string, string> _fetched = [];
     private volatile Duties _duties = new();
@@ -21,6 +22,7 @@ internal sealed class RolloutWitness(NodeContext node, Wakeup changed)
     public void Take(Duties duties)
     {
         _duties = duties;
+        _ingress.Duties.Publish(duties);
         _wakeup.Set();
     }
 
@@ -68,6 +70,8 @@ internal sealed class RolloutWitness(NodeContext node, Wakeup changed)
         {
             var entries = await node.Reeve.ListFollowedAsync(service, cancellationToken);
             views.Add(ViewOf(service, entries?.Where(entry => entry.Status is ServiceStatus.Serving or ServiceStatus.Degraded).Select(Staging.Of).OfType<Staging>()));
+            foreach (var (id, counted) in _ingress.ListCalls(service))
+                views[^1].Calls[Assignments.HashOf(id)] = counted;
         }
         var calls = new Dictionary<string, CallReport>();
         foreach (var (entry, totals) in views.Count == 0 ? [] : await node.Heartbeater.ListCallsAsync(cancellationToken))

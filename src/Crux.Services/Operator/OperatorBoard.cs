@@ -14,6 +14,9 @@ public sealed class OperatorBoard(ReadOnlyMemory<byte> rootKey)
     /// <summary>Raised after every change.</summary>
     public event Action? Changed;
 
+    /// <summary>The root operator's public key, as SubjectPublicKeyInfo; empty if the flock has none.</summary>
+    public ReadOnlyMemory<byte> RootKey { get; } = rootKey;
+
     /// <summary>The operators beside the root key.</summary>
     public OperatorRoster Roster => _roster;
 

@@ -36,6 +36,10 @@ internal sealed class SecretDelivery(NodeContext node, IGroupInfo info, Manifest
         return references.ToDictionary(it => it.Key, it => texts[it.Value], ManifestRules.KeyComparer);
     }
 
+    /// <summary>The texts of secrets that no manifest names, by their references.</summary>
+    public Task<Dictionary<string, string>> ReadAsync(string app, IEnumerable<string> references, CancellationToken cancellationToken) =>
+        FetchAsync(new SecretRequest { App = app, References = { references } }).WaitAsync(cancellationToken);
+
     /// <summary>The leader's side.</summary>
     public async Task<SecretReply> ServeAsync(NodeId asker, SecretRequest request, CancellationToken cancellationToken)
     {

@@ -1,0 +1,4 @@
+namespace Crux.Cli.Ingress;
+
+/// <summary>The answer of <c>crux ingress ca</c>.</summary>
+internal sealed record AuthorityJson(string Pem);

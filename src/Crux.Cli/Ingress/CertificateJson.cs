@@ -1,0 +1,13 @@
+using Crux.Cli.Text;
+using Crux.Ingress;
+
+namespace Crux.Cli.Ingress;
+
+/// <summary>A certificate, and the order of its successor.</summary>
+internal sealed record CertificateJson(List<string> Names, string Source, string? Expires, bool Ordering, string Problem, string? NextTry)
+{
+    public static CertificateJson Of(CertificateState state) =>
+        new([.. state.Names], state.Source, TimeOf(state.NotAfterUnixMs), state.Ordering, state.Problem, TimeOf(state.NextTryUnixMs));
+
+    private static string? TimeOf(long unixMs) => unixMs == 0 ? null : Words.At(unixMs);
+}

@@ -1,0 +1,10 @@
+using System.Text.Json.Serialization;
+
+namespace Crux.Cli.Ingress;
+
+/// <summary>The JSON answers of the commands in this folder.</summary>
+[JsonSerializable(typeof(AccessJson))]
+[JsonSerializable(typeof(AuthorityJson))]
+[JsonSerializable(typeof(CertificateJson))]
+[JsonSerializable(typeof(RoutesJson))]
+internal sealed partial class IngressJson : JsonSerializerContext;

@@ -1,0 +1,80 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Crux.Khan;
+
+namespace Crux.Ingress.Certificates;
+
+/// <summary>Reads a certificate and its key from PEM text. It does no IO.</summary>
+internal static class PemCertificate
+{
+    /// <summary>A longer chain or key is refused.</summary>
+    public const int MaxLength = 64 << 10;
+
+    /// <summary>The record without its reference, and the key as PKCS #8. The chain may be in any order, and may hold the key too.</summary>
+    /// <exception cref="FormatException">The message says what is wrong, and quotes nothing of the key.</exception>
+    public static (StoredCertificate Stored, string Key) Read(string chain, string key, DateTimeOffset now)
+    {
+        if (chain.Length > MaxLength || key.Length > MaxLength)
+            throw new FormatException($"A chain or a key may have {MaxLength >> 10} KiB.");
+        if (key.Contains("ENCRYPTED", StringComparison.Ordinal))
+            throw new FormatException("The key is protected by a password. Remove that with 'openssl pkey -in OLD -out NEW'.");
+        if (!key.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
+            throw new FormatException("There is no private key in PEM form. Name its file with --key.");
+        var all = ReadChain(chain);
+        var leaf = all.FirstOrDefault(certificate => Fits(certificate.ExportCertificatePem(), key))
+            ?? throw new FormatException("The key belongs to none of the certificates, or is neither RSA nor ECDSA.");
+        if (leaf.NotAfter <= now)
+            throw new FormatException($"The certificate expired on {leaf.NotAfter.ToUniversalTime():yyyy-MM-dd}.");
+        using var joined = X509Certificate2.CreateFromPem(leaf.ExportCertificatePem(), key);
+        using var secret = (AsymmetricAlgorithm?)joined.GetECDsaPrivateKey() ?? joined.GetRSAPrivateKey()
+            ?? throw new FormatException("The key is neither RSA nor ECDSA.");
+        var stored = Describe(leaf);
+        stored.Chain += string.Concat(all.Except([leaf]).Select(other => other.ExportCertificatePem() + '\n'));
+        return stored.Names.Count > 0
+            ? (stored, secret.ExportPkcs8PrivateKeyPem())
+            : throw new FormatException("The certificate has no host name among its subject alternative names, so browsers would refuse it.");
+    }
+
+    public static StoredCertificate Describe(X509Certificate2 certificate)
+    {
+        var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
+            .SelectMany(it => it.EnumerateDnsNames().Concat(it.EnumerateIPAddresses().Select(address => $"{address}")))
+            .Select(text => HostNames.TryNormalize(text, out var name) ? name : null);
+        return new()
+        {
+            Version = IngressKeys.Version,
+            Names = { names.OfType<string>().Distinct() },
+            Chain = certificate.ExportCertificatePem() + '\n',
+            NotBeforeUnixMs = new DateTimeOffset(certificate.NotBefore).ToUnixTimeMilliseconds(),
+            NotAfterUnixMs = new DateTimeOffset(certificate.NotAfter).ToUnixTimeMilliseconds(),
+        };
+    }
+
+    /// <summary>Whether the key is that of the chain's first certificate.</summary>
+    public static bool Fits(string chain, string key)
+    {
+        try
+        {
+            using var joined = X509Certificate2.CreateFromPem(chain, key);
+            return joined.HasPrivateKey;
+        }
+        catch (Exception problem) when (problem is CryptographicException or ArgumentException)
+        {
+            return false;
+        }
+    }
+
+    private static X509Certificate2Collection ReadChain(string chain)
+    {
+        var all = new X509Certificate2Collection();
+        try
+        {
+            all.ImportFromPem(chain);
+        }
+        catch (CryptographicException)
+        {
+            throw new FormatException("A certificate in the file is damaged.");
+        }
+        return all.Count > 0 ? all : throw new FormatException("There is no certificate in PEM form. Convert it with 'openssl x509 -inform der'.");
+    }
+}

@@ -1,0 +1,81 @@
+using Crux.Hordes.Hosting;
+using Crux.Ingress.Operations;
+using Crux.Ingress.Tables;
+using Crux.Node.Systems;
+using Crux.Picket.Proxy;
+using Crux.Placement.Dean;
+using Crux.Placement.Proctor;
+using Crux.Services.Operator;
+using Crux.Store.Manifests;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
+
+namespace Crux.Ingress;
+
+/// <summary>The daemon's side of the ingress. On a node that serves no routes, it only answers <c>crux ingress</c>.</summary>
+public sealed class IngressSystem : INodeSystem, IDisposable
+{
+    /// <summary>Further troubles are only counted.</summary>
+    private const int MaxFindings = 10;
+
+    /// <summary><c>crux status</c> gives a system 2.5 seconds.</summary>
+    private static readonly TimeSpan StatusLimit = TimeSpan.FromSeconds(2);
+
+    private readonly NodeContext _node;
+    private readonly TableDriver _tables;
+    private readonly NodeOverview _own;
+    private readonly FlockOverview _flock;
+    private readonly IngressMetrics _metrics;
+
+    /// <summary>Makes the system, after proctor.</summary>
+    public IngressSystem(NodeContext node)
+    {
+        var totals = new Totals();
+        _node = node;
+        _tables = new(node);
+        _own = new(node, _tables, totals);
+        _flock = new(node, () => _tables.Table is not null);
+        _metrics = new(_tables, totals, node.Clock.Time);
+        node.Get<ProxySystem>().Gateway.Links.IngressReported +=
+            report => totals.Add(IngressReport.Parser.ParseFrom(report), _tables.Table, node.Clock.Now());
+        node.Get<DeanSystem>().Ingress.ListCalls = service => totals.CallsOf(service, node.Clock.Now());
+        (node.Operators.Hordes as HordeSystem)?.Scopes.Include(IngressScopes.AddTo);
+
+        // The leader gives the private keys only to the nodes that proctor has chosen.
+        var (manifests, proctor) = (node.Get<ManifestSystem>(), node.Get<ProctorSystem>());
+        var runs = manifests.RunsApplication;
+        manifests.RunsApplication = (host, app) =>
+            app == IngressKeys.App ? proctor.FindDriver()?.Deans.Snapshot.IngressNodes?.Contains(host) == true : runs(host, app);
+    }
+
+    /// <inheritdoc/>
+    public IReadOnlyList<ServiceDescriptor> OperatorServices => [IngressDesk.Descriptor];
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<Finding>> AskOthersAsync(CancellationToken cancellationToken)
+    {
+        var troubles = (await _flock.GetAsync(new() { OnlyTroubles = true }, StatusLimit, cancellationToken)).Troubles;
+        List<Finding> findings = [.. troubles.Take(MaxFindings).Select(it => new Finding(it.Code, true, it.Text, it.Advice))];
+        if (troubles.Count > MaxFindings)
+            findings.Add(new("ingress-more", true, "The ingress has further troubles.", "See 'crux ingress'."));
+        return findings;
+    }
+
+    /// <inheritdoc/>
+    public void AddServices(IServiceCollection services) => services
+        .AddSingleton(_ => new IngressDeskService(_node, _flock)).AddSingleton(_ => new IngressPeersService(_node, _own));
+
+    /// <inheritdoc/>
+    public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<IngressDeskService>();
+
+    /// <inheritdoc/>
+    public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<IngressPeersService>();
+
+    /// <inheritdoc/>
+    public Task RunAsync(CancellationToken stopping) => _tables.RunAsync(stopping);
+
+    /// <inheritdoc/>
+    public void Dispose() => _metrics.Dispose();
+}

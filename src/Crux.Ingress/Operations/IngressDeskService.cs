@@ -1,0 +1,84 @@
+using Crux.Ingress.Certificates;
+using Crux.Khan;
+using Crux.Node.Systems;
+using Crux.Placement;
+using Crux.Store;
+using Crux.Store.Secrets;
+using Grpc.Core;
+
+namespace Crux.Ingress.Operations;
+
+/// <summary>What <c>crux ingress</c> calls on any node. No method returns a private key.</summary>
+internal sealed class IngressDeskService(NodeContext node, FlockOverview flock) : IngressDesk.IngressDeskBase
+{
+    /// <summary><c>crux</c> waits five seconds.</summary>
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(4);
+
+    private readonly CertificateWriter _writer = new(node.Get<IGroupInfo>(), new SystemSecrets(node, IngressKeys.App));
+
+    public override Task<IngressOverview> GetState(IngressRequest request, ServerCallContext context) =>
+        flock.GetAsync(request, Limit, context.CancellationToken);
+
+    public override Task<AccessReply> ReadAccessLog(AccessRequest request, ServerCallContext context) =>
+        flock.ReadAccessLogAsync(request, Limit, context.CancellationToken);
+
+    public override async Task<CertificateFiles> GetAuthority(IngressRequest request, ServerCallContext context) =>
+        (await _writer.ReadAsync(context.CancellationToken, IngressKeys.Authority)).Authority is { } root
+            ? new() { Chain = root.Chain }
+            : throw PlacementFault.Refused("The flock has no authority yet. Its first ingress node makes one; see 'crux ingress'.");
+
+    public override async Task<CertificateState> PutCertificate(CertificateFiles request, ServerCallContext context)
+    {
+        var (stored, privateKey) = Read(request);
+        var key = IngressKeys.Given + stored.Names[0];
+        var present = await _writer.ReadAsync(context.CancellationToken, key);
+        if (present.Certificates.GetValueOrDefault(key)?.Names.Except(stored.Names).FirstOrDefault() is { } lost)
+            throw PlacementFault.Refused($"It would replace a certificate that also covers {lost}. If that is meant, run 'crux ingress cert rm {stored.Names[0]}' first.");
+        Demand(await _writer.TryPutAsync(present, key, stored, privateKey, [], context.CancellationToken));
+        return CertificateStates.Describe(stored);
+    }
+
+    public override async Task<CertificateState> RemoveCertificate(HostRequest request, ServerCallContext context)
+    {
+        var key = IngressKeys.Given + NameOf(request);
+        var present = await _writer.ReadAsync(context.CancellationToken, key);
+        var stored = present.Certificates.GetValueOrDefault(key)
+            ?? throw PlacementFault.Refused($"No certificate that was put has {request.Host} as its first name. 'crux ingress' lists them.");
+        Demand(await _writer.TryRemoveAsync(present, key, context.CancellationToken));
+        return CertificateStates.Describe(stored);
+    }
+
+    public override async Task<CertificateState> RenewCertificate(HostRequest request, ServerCallContext context)
+    {
+        var host = NameOf(request);
+        var present = await _writer.ReadAsync(context.CancellationToken, IngressKeys.Orders + host);
+        var record = present.Orders.GetValueOrDefault(host)
+            ?? throw PlacementFault.Refused($"No certificate has been ordered for {host}. 'crux ingress' shows where each comes from.");
+        // The limits for an hour and a week still hold.
+        record = new(record) { Asked = true, Failures = record.Node.Length > 0 ? 1 : 0, Problem = "" };
+        Demand(await _writer.TryWriteAsync(present, host, record, context.CancellationToken));
+        var next = OrderRules.NextTry(record, isOrdering: false);
+        return new() { Names = { host }, Source = CertificateStates.Acme, Ordering = true, NextTryUnixMs = next };
+    }
+
+    private static string NameOf(HostRequest request) =>
+        HostNames.TryNormalize(request.Host, out var name) ? name : throw PlacementFault.Refused("That is not a host name.");
+
+    private static void Demand(bool hasSucceeded)
+    {
+        if (!hasSucceeded)
+            throw PlacementFault.Refused("It has just changed, so nothing was written. Try again.");
+    }
+
+    private (StoredCertificate Stored, string Key) Read(CertificateFiles files)
+    {
+        try
+        {
+            return PemCertificate.Read(files.Chain, files.PrivateKey, node.Clock.Time.GetUtcNow());
+        }
+        catch (FormatException problem)
+        {
+            throw PlacementFault.Refused(problem.Message);
+        }
+    }
+}

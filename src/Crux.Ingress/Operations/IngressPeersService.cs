@@ -1,0 +1,38 @@
+using Crux.Node.Systems;
+using Crux.Picket.Proxy;
+using Crux.Placement;
+using Crux.Placement.Proctor;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Crux.Ingress.Operations;
+
+/// <summary>What other nodes ask the leader and the ingress nodes.</summary>
+internal sealed class IngressPeersService(NodeContext node, NodeOverview overview) : IngressPeers.IngressPeersBase
+{
+    public override async Task<IngressMembers> ListNodes(IngressRequest request, ServerCallContext context)
+    {
+        var snapshot = (await node.Get<ProctorSystem>().GetDriverAsync(context.CancellationToken)).Deans.Snapshot;
+        var catalog = snapshot.Situation.Catalog;
+        var statement = catalog.Intent.IngressList?.Ingress;
+        if (statement is not null && snapshot.Situation.Restraint == Scheduling.Holds.Restraint.Starting)
+            throw PlacementFault.Refused("Proctor is still waiting for the nodes.");
+        var routed = catalog.Effective.FirstOrDefault(
+            service => service.Statement.Program.Routes.Count > 0 && NodeOverview.Matches(service.Name, request.Horde, request.Service));
+        return new IngressMembers
+        {
+            On = statement?.On.Text ?? "",
+            Nodes = { snapshot.Table.Nodes.Where(it => statement?.Includes(it) == true).Select(it => ByteString.CopyFrom(it.Id.ToArray())) },
+            Routed = routed?.Name ?? "",
+        };
+    }
+
+    public override Task<IngressOverview> GetState(IngressRequest request, ServerCallContext context) => Task.FromResult(overview.Describe(request));
+
+    public override Task<AccessReply> ReadAccessLog(AccessRequest request, ServerCallContext context)
+    {
+        var name = node.View.Current.Find(node.Facts.Id)?.Name ?? node.Facts.Name;
+        var now = node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        return Task.FromResult(AccessLogReader.Read(node.Get<ProxySystem>().Gateway.Folder, name, request, now));
+    }
+}

@@ -1,0 +1,169 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Text;
+using Crux.Picket.Gateway;
+using Crux.Picket.Linux;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging.Abstractions;
+using Yarp.ReverseProxy.Forwarder;
+
+namespace Crux.Ingress.Serving;
+
+/// <summary>The web server of a gateway.</summary>
+internal sealed class IngressServer : HttpSide
+{
+    /// <summary>A larger head is answered with 431.</summary>
+    private const int MaxHeadBytes = 32 << 10;
+
+    /// <summary>For the handshake, and again for the head of each request. A slower client is disconnected.</summary>
+    private static readonly TimeSpan GreetingLimit = TimeSpan.FromSeconds(10);
+
+    /// <summary>Longer than the minute after which load balancers usually close theirs.</summary>
+    private static readonly TimeSpan IdleLimit = TimeSpan.FromSeconds(75);
+
+    private static readonly List<SslApplicationProtocol> Protocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
+
+    private readonly ConnectionQueue _tls = new(), _http1 = new(), _http2 = new();
+    private readonly SocketConnectionContextFactory _connections = new(new() { IOQueueCount = 0 }, NullLogger.Instance);
+    private readonly CancellationTokenSource _ending = new();
+    private readonly ClientLimits _limits = new();
+    private readonly Counters _counters = new();
+    private readonly SiteDriver _sites;
+    private readonly WebApplication _application;
+    private readonly Task _running;
+
+    private IngressServer(NodeLink node, Dialer dialer, GatewayFolder folder, CancellationToken retiring)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = folder.Root });
+        builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(Configure);
+        builder.Services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory, ConnectionQueue.Factory>();
+        builder.Services.AddSingleton<IHostLifetime, Unmanaged>().AddHttpForwarder();
+        _application = builder.Build();
+        _sites = new(dialer, _counters);
+        _sites.Take(node.Facts);
+        var log = new AccessLog(folder);
+        var forwarder = new Forwarder(_application.Services.GetRequiredService<IHttpForwarder>());
+        _application.Run(new RequestHandler(_sites, forwarder, _counters, log, retiring).HandleAsync);
+        _running = Task.WhenAll(log.RunAsync(_ending.Token), FollowAsync(node));
+    }
+
+    public static async Task<HttpSide> StartAsync(NodeLink node, Dialer dialer, GatewayFolder folder, CancellationToken retiring)
+    {
+        var server = new IngressServer(node, dialer, folder, retiring);
+        await server._application.StartAsync(CancellationToken.None);
+        return server;
+    }
+
+    public override async Task ServeAsync(Socket socket, bool isTls)
+    {
+        var client = new ClientConnection(AddressOf(socket.RemoteEndPoint), AddressOf(socket.LocalEndPoint), isTls);
+        // A load balancer brings the connections of many clients.
+        var isLimited = !_sites.Current.Forwarded.IsProxy(client.Address);
+        if (isLimited && !_limits.TryEnter(client.Address, isTls, Libc.BootMs))
+            return;
+        try
+        {
+            var listener = isTls ? _tls : await StartsHttp2Async(socket) ? _http2 : _http1;
+            var connection = new HandedConnection(_connections.Create(socket));
+            connection.Features.Set(client);
+            await (listener.TryAdd(connection) ? connection.Ended : connection.DisposeAsync().AsTask());
+        }
+        finally
+        {
+            if (isLimited)
+                _limits.Leave(client.Address);
+        }
+    }
+
+    public override ByteString TakeReport() => _counters.Take().ToByteString();
+
+    public override async ValueTask DisposeAsync()
+    {
+        await _ending.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _application.DisposeAsync();
+        _connections.Dispose();
+        _ending.Dispose();
+    }
+
+    private static IPAddress AddressOf(EndPoint? end) =>
+        ((IPEndPoint)end!).Address is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : ((IPEndPoint)end).Address;
+
+    // Without TLS, only the first bytes tell HTTP/2 from HTTP/1.
+    private static async Task<bool> StartsHttp2Async(Socket socket)
+    {
+        using var limit = new CancellationTokenSource(GreetingLimit);
+        var first = new byte[4];
+        await socket.ReceiveAsync(first, SocketFlags.Peek, limit.Token);
+        return first.AsSpan().SequenceEqual("PRI "u8);
+    }
+
+    private void Configure(KestrelServerOptions kestrel)
+    {
+        kestrel.AddServerHeader = false;
+        kestrel.RequestHeaderEncodingSelector = kestrel.ResponseHeaderEncodingSelector = _ => Encoding.Latin1;
+        kestrel.Limits.MaxRequestBodySize = null;
+        kestrel.Limits.MaxRequestHeadersTotalSize = MaxHeadBytes;
+        kestrel.Limits.RequestHeadersTimeout = GreetingLimit;
+        kestrel.Limits.KeepAliveTimeout = IdleLimit;
+        Listen(_http1, HttpProtocols.Http1);
+        Listen(_http2, HttpProtocols.Http2);
+        var tls = new TlsHandshakeCallbackOptions { OnConnection = ChooseCertificate, HandshakeTimeout = GreetingLimit };
+        Listen(_tls, HttpProtocols.Http1AndHttp2, listen => listen.UseHttps(tls));
+
+        void Listen(ConnectionQueue connections, HttpProtocols protocols, Action<ListenOptions>? more = null) => kestrel.Listen(connections, listen =>
+        {
+            listen.Protocols = protocols;
+            more?.Invoke(listen);
+        });
+    }
+
+    private ValueTask<SslServerAuthenticationOptions> ChooseCertificate(TlsHandshakeCallbackContext context)
+    {
+        var site = _sites.Current;
+        var name = context.ClientHelloInfo.ServerName is { Length: > 0 } named
+            ? RouteTable<ServedRoute>.NameOf(named)
+            : $"{context.Connection.Features.GetRequiredFeature<ClientConnection>().LocalAddress}";
+        return new(new SslServerAuthenticationOptions
+        {
+            ServerCertificateContext = site.Certificates.Find(name, site.Routes.FindHost(name), DateTimeOffset.UtcNow)
+                ?? throw new AuthenticationException("There is no certificate yet."),
+            ApplicationProtocols = Protocols,
+            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+        });
+    }
+
+    private async Task FollowAsync(NodeLink node)
+    {
+        try
+        {
+            await foreach (var facts in node.WatchAsync(_ending.Token))
+                _sites.Take(facts);
+        }
+        catch (Exception problem) when (problem is not OperationCanceledException)
+        {
+            // A gateway that no longer follows its daemon would send requests to instances that are gone. The launcher starts another.
+            Environment.FailFast("The ingress can't use its table.", problem);
+        }
+    }
+
+    // The gateway handles signals itself.
+    private sealed class Unmanaged : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

@@ -1,0 +1,11 @@
+namespace Crux.Ingress.Serving;
+
+/// <summary>What a gateway has made of one table. Immutable.</summary>
+internal sealed record Site(IngressTable Table, RouteTable<ServedRoute> Routes, ForwardedHeaders Forwarded, ServedCertificates Certificates)
+{
+    public TimeSpan Timeout { get; } = TimeSpan.FromMilliseconds(Table.Settings.TimeoutMs);
+
+    /// <summary>The host of a name's routes, if one of them has TLS; otherwise null.</summary>
+    public string? FindSecureHost(string name) =>
+        Routes.FindHost(name) is { } host && Routes.RoutesOf(host).Any(it => !it.Route.Plain) ? host : null;
+}

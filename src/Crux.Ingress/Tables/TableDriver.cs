@@ -1,0 +1,128 @@
+using Crux.Ingress.Certificates;
+using Crux.Ingress.Serving;
+using Crux.Node.Systems;
+using Crux.Picket.Gateway;
+using Crux.Picket.Proxy;
+using Crux.Placement;
+using Crux.Placement.Dean;
+using Crux.Store.Secrets;
+using Google.Protobuf;
+
+namespace Crux.Ingress.Tables;
+
+/// <summary>Keeps the gateway's table current while proctor has this node serve routes. It starts from the table on disk.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class TableDriver
+{
+    /// <summary>Changes within this time make one table.</summary>
+    private static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(50);
+
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(5), KeyPeriod = TimeSpan.FromSeconds(2);
+
+    private readonly NodeContext _node;
+    private readonly GatewayDriver _gateway;
+    private readonly TableStore _store;
+    private readonly string _folder;
+    private volatile IngressTable? _table;
+    private volatile Term? _term;
+
+    public TableDriver(NodeContext node)
+    {
+        _node = node;
+        _gateway = node.Get<ProxySystem>().Gateway;
+        _folder = Path.Combine(node.FlockDirectory, "ingress");
+        _store = new(_folder);
+        // Before the gateway's driver runs, which would otherwise retire a running gateway.
+        Publish(_store.Read());
+    }
+
+    /// <summary>Null unless this node serves routes.</summary>
+    public IngressTable? Table => _table;
+
+    /// <summary>Null unless this node serves routes, and group info has answered.</summary>
+    public IngressIntent? Intent => _term?.Mirror.Current;
+
+    public string? KeyProblem => _term?.Keys.Problem;
+
+    /// <summary>Why the table is not on disk; null if it is.</summary>
+    public string? DiskProblem { get; private set; }
+
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        var duties = _node.Get<DeanSystem>().Ingress.Duties;
+        while (true)
+        {
+            if (_table is null)
+                await duties.WatchAsync(stopping).AnyAsync(it => it.Ingress, stopping);
+            await Loops.UntilFirstEndsAsync(
+                stopping, ServeAsync, async token => await duties.WatchAsync(token).AnyAsync(it => it is { HasIngress: true, Ingress: false }, token));
+            stopping.ThrowIfCancellationRequested();
+            _term = null;
+            Publish(null);
+            DiskProblem = _store.Write(null);
+        }
+    }
+
+    private Task ServeAsync(CancellationToken cancellationToken)
+    {
+        var time = _node.Clock.Time;
+        Wakeup table = new(time), keys = new(time), orders = new(time);
+        var secrets = new SystemSecrets(_node, IngressKeys.App);
+        var mirror = new IntentMirror(_node, () => Array.ForEach([table, keys], wakeup => wakeup.Set()));
+        var term = _term = new(mirror, new KeyRing(secrets, _table));
+        var orderer = new OrderDriver(_node, secrets, new Lego(Path.Combine(_folder, "lego")), () => (mirror.Current, _table));
+        return Loops.UntilFirstEndsAsync(
+            cancellationToken,
+            mirror.RunAsync,
+            token => BuildAsync(term, table, orders, token),
+            token => FetchKeysAsync(term, keys, table, token),
+            token => orderer.RunAsync(orders, token));
+    }
+
+    private async Task BuildAsync(Term term, Wakeup due, Wakeup built, CancellationToken cancellationToken)
+    {
+        var rules = new TableRules(_node.Facts.Id);
+        for (; ; await due.WaitAsync(LookPeriod, cancellationToken))
+        {
+            if (term.Mirror.Current is not { } intent || rules.Next(intent, _table, term.Keys.Keys, _node.Clock.Now()) is not { } next)
+                continue;
+            // Group info has all of it, so serving need not wait for the disk.
+            var hasChanged = !next.Equals(_table);
+            if (hasChanged)
+                Publish(next);
+            if (hasChanged || DiskProblem is not null)
+                DiskProblem = _store.Write(next);
+            built.Set();
+            await Task.Delay(Gap, _node.Clock.Time, cancellationToken);
+        }
+    }
+
+    private async Task FetchKeysAsync(Term term, Wakeup due, Wakeup fetched, CancellationToken cancellationToken)
+    {
+        for (IngressRecords? done = null; ; await due.WaitAsync(KeyPeriod, cancellationToken))
+        {
+            if (term.Mirror.Current?.Records is not { } records || ReferenceEquals(records, done))
+                continue;
+            if (await term.Keys.FetchAsync(records, cancellationToken))
+                Array.ForEach([fetched, due], wakeup => wakeup.Set());
+            else if (term.Keys.Problem is null)
+                done = records;
+            else
+                await Task.Delay(KeyPeriod, _node.Clock.Time, cancellationToken);
+        }
+    }
+
+    private void Publish(IngressTable? table)
+    {
+        _table = table;
+        _gateway.Ingress = table is null ? new() : new IngressState
+        {
+            HttpPort = table.Settings.HttpPort,
+            HttpsPort = table.Settings.HttpsPort,
+            Uses = { table.Routes.Select(route => route.Service).Distinct().Select(BackendSet.UseOf) },
+            Table = table.ToByteString(),
+        };
+    }
+
+    private sealed record Term(IntentMirror Mirror, KeyRing Keys);
+}

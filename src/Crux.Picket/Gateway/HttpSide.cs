@@ -1,0 +1,20 @@
+using System.Net.Sockets;
+using Google.Protobuf;
+
+namespace Crux.Picket.Gateway;
+
+/// <summary>The part of a gateway that serves routes. It is made when the node first has any, so other gateways never load a web server.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal abstract class HttpSide : IAsyncDisposable
+{
+    /// <param name="retiring">Asks clients to take their next request to a new connection, which the successor gets.</param>
+    public delegate Task<HttpSide> Starter(NodeLink node, Dialer dialer, GatewayFolder folder, CancellationToken retiring);
+
+    /// <summary>Serves a client until its connection ends.</summary>
+    public abstract Task ServeAsync(Socket socket, bool isTls);
+
+    /// <summary>What it has counted since the last call; empty if nothing.</summary>
+    public abstract ByteString TakeReport();
+
+    public abstract ValueTask DisposeAsync();
+}

@@ -1,0 +1,15 @@
+using Crux.Scheduling;
+using Crux.Services;
+
+namespace Crux.Placement.Dean;
+
+/// <summary>What a node's dean and its ingress tell each other.</summary>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class IngressLink
+{
+    /// <summary>The duties of the node's last share.</summary>
+    public Latest<Duties> Duties { get; } = new(new Duties());
+
+    /// <summary>What the ingress has counted for the instances of a service, by their ids.</summary>
+    public Func<string, IEnumerable<(string Id, CallReport Calls)>> ListCalls { get; set; } = _ => [];
+}

@@ -1,0 +1,151 @@
+using Crux.System.Tests.Lab;
+using Crux.System.Tests.Running;
+using static Crux.System.Tests.Ingress.WebSite;
+
+namespace Crux.System.Tests.Ingress;
+
+/// <summary>One story on three nodes, from a list to HTTPS and through bad luck.</summary>
+public sealed class IngressTests
+{
+    private const string Ordered = "route \"shop.example\" to http";
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Routes_serve_with_one_certificate_through_rollouts_updates_and_outages()
+    {
+        Assert.SkipUnless(OperatorShell.IsMachinesRoot, "The story has a container with a private network.");
+        await using var flock = await RunningFlock.CreateAsync(3);
+        var site = new WebSite(flock);
+        var routes = new RouteStory(site);
+        await site.StartAsync();
+
+        await NameWhatHasThePortAsync(site);
+        await routes.PassAsync();
+        await routes.NameTheClientAsync();
+        await routes.LimitClientsAsync();
+        await routes.ShowAsync();
+        await OrderAsync(site);
+        await PutAsync(site);
+        await RollOutAsync(site);
+        await UpdateGatewayAsync(site);
+        await LoseMachinesAsync(site);
+    }
+
+    // What a node shows for shop.example, if a client trusts it.
+    private static string Fingerprint(int node) =>
+        $"openssl s_client -connect 10.77.0.{node}:443 -servername shop.example -verify_return_error -CAfile pebble-root.pem "
+        + "</dev/null 2>/dev/null | openssl x509 -noout -fingerprint 2>/dev/null";
+
+    private static async Task NameWhatHasThePortAsync(WebSite site)
+    {
+        var other = site.Shells[1].Start("exec busybox httpd -f -p 80");
+        await site.Shells[1].UntilAsync("curl -s -o /dev/null 127.0.0.1");
+        site.Write("one");
+        await site.Client.RunAsync("crux apply site.khan --wait");
+        const string Named = "2>&1 | tr -s ' \n' ' ' | grep -E \"ingress on node2 can't listen. Port 80 is in use by busybox \\(pid [0-9]+\\)\"";
+        await site.Client.UntilAsync($"crux why web1 {Named}");
+        await site.Client.RunAsync($"crux doctor {Named}");
+
+        other.Signal(LabSignal.Kill);
+        await site.Client.UntilAsync("curl -sf 10.77.0.2/.crux/health && cp roots.pem pebble-root.pem && crux ingress ca >>roots.pem");
+        await site.Client.UntilAsync($"{Curl} https://shop.internal/ | grep -x one");
+    }
+
+    private static async Task OrderAsync(WebSite site)
+    {
+        var client = site.Client;
+        site.Write("one", $"{Ordered}\n route \"astray.example\" to http");
+        await client.RunAsync("crux apply site.khan");
+        var name = await client.UntilAsync("grep -s node first/node");
+        var first = site.Flock.Nodes.Single(node => node.Name == name.Trim());
+        first.Process.Signal(LabSignal.Kill);
+        await first.Process.WaitForExitAsync(RunningFlock.Limit, Cancel);
+
+        // The other node orders, and the name leads to the first node whichever that is.
+        var other = first == site.Flock.Nodes[0] ? 2 : 1;
+        var issued = await client.UntilAsync(Fingerprint(other));
+        StartNode(first);
+        Assert.Equal(issued, await client.UntilAsync(Fingerprint(3 - other)));
+        Assert.Equal("1\n", await client.RunAsync("grep -c 'Issued certificate' pebble.log"));
+        await client.UntilAsync("crux status 2>&1 | tr -s ' \n' ' ' | grep 'astray.example does not lead to an ingress node: nothing answers'");
+
+        await client.RunAsync("crux ingress cert renew shop.example");
+        await client.UntilAsync($"[ \"$({Fingerprint(1)})\" != '{issued.Trim()}' ] && [ \"$({Fingerprint(1)})\" = \"$({Fingerprint(2)})\" ]");
+        Assert.Equal("one\n", await client.RunAsync($"{Curl} https://shop.example/"));
+
+        // The third node keeps group info and votes, and has no key of a certificate in the clear.
+        const string Keys = "grep -rl -e 'PRIVATE KEY' --exclude-dir=launcher --exclude-dir=pastiche";
+        var holders = await client.RunAsync($"{Keys} {string.Join(' ', site.Flock.Nodes.Select(node => node.StateDirectory))} | grep -v 'node.key$'");
+        Assert.Equal(2, holders.Split('\n').Count(path => path.EndsWith("/ingress/table1", StringComparison.Ordinal)));
+        Assert.DoesNotContain("/info", holders);
+    }
+
+    private static async Task PutAsync(WebSite site)
+    {
+        var client = site.Client;
+        await client.RunAsync(SelfSigned("own", "DNS:*.example,DNS:astray.example"));
+        Assert.Contains("belongs to none", await client.RunAsync("crux ingress cert put own.pem --key pebble.key", 5));
+        await client.RunAsync("sed -i 's/$/\\r/' own.key; crux ingress cert put own.pem --key own.key");
+        await client.UntilAsync("curl -sf --cacert own.pem --resolve astray.example:443:10.77.0.2 https://astray.example/");
+        Assert.Matches(@"https://astray.example +web1 .* given, until", await client.RunAsync("crux ingress"));
+        await client.RunAsync("crux ingress cert rm '*.example'");
+    }
+
+    private static async Task RollOutAsync(WebSite site)
+    {
+        site.Write("two", Ordered);
+        Assert.Equal(["200 one", "200 two"], await site.UnderLoadAsync("/ /slow POST", () => site.Client.RunAsync("crux apply site.khan --wait")));
+
+        site.Write("bad", Ordered);
+        var report = "";
+        await site.UnderLoadAsync("/ /", async () => report = await site.Client.RunAsync("crux apply site.khan --wait", 1));
+        Assert.Matches(@"answered\s+\d+\s+of\s+\d+\s+calls\s+with\s+an\s+error", report);
+        Assert.Equal(["200 two"], await site.UnderLoadAsync("/ /", () => Task.CompletedTask));
+    }
+
+    // Another build of the daemon starts another gateway.
+    private static async Task UpdateGatewayAsync(WebSite site)
+    {
+        var (flock, node) = (site.Flock, site.Flock.Nodes[0]);
+        var copy = flock.Flock.Lab.Directory.In("build");
+        await site.Client.RunAsync($"cp -r {Path.GetDirectoryName(Programs.Fulcrum)} {copy}");
+        var answers = await site.UnderLoadAsync("/ /slow POST", async () =>
+        {
+            var before = Assert.Single(flock.Pids($"{node.Program} gateway", node));
+            node.Process.Signal(LabSignal.Terminate);
+            await node.Process.WaitForExitAsync(RunningFlock.Limit, Cancel);
+            node.Program = Path.Combine(copy, "fulcrum");
+            StartNode(node);
+            await site.Client.UntilAsync($"[ ! -e /proc/{before}/fd/1 ]");
+            await flock.Flock.WhenWholeAsync(flock.Nodes, RunningFlock.Limit, Cancel);
+        });
+        Assert.Equal(["200 two"], answers);
+    }
+
+    private static async Task LoseMachinesAsync(WebSite site)
+    {
+        var (flock, one) = (site.Flock, site.Shells[0]);
+        await one.RunAsync("crux node drain node2");
+        await one.UntilAsync("curl -s 10.77.0.2/.crux/health | grep 503");
+        Assert.Equal("two\n", await one.RunAsync($"{Curl} --resolve shop.example:443:10.77.0.2 https://shop.example/"));
+
+        // Even the requests that were open on it succeed, because they are safe to repeat.
+        await one.UntilAsync("crux ingress | grep 'web1.. on node3'");
+        var answers = await site.UnderLoadAsync("/slow /slow /slow /", async () =>
+        {
+            await flock.Nodes[2].Host.SetLinkAsync(up: false, Cancel);
+            await flock.PowerOffAsync(flock.Nodes[2]);
+            await flock.Flock.WhenWholeAsync([.. flock.Nodes.Take(2)], RunningFlock.Limit, Cancel);
+        });
+        Assert.Equal(["200 two"], answers);
+
+        // The first node returns alone: no leader, no group info and no key holder.
+        var served = await one.RunAsync(Fingerprint(1));
+        await flock.PowerOffAsync(flock.Nodes[0], flock.Nodes[1]);
+        await one.RunAsync("curl -s 10.77.0.1", 7);
+        StartNode(flock.Nodes[0]);
+        await one.UntilAsync($"{Curl} https://shop.example/ | grep -x two");
+        Assert.Equal(served, await one.RunAsync(Fingerprint(1)));
+    }
+}
