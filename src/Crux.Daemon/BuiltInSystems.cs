@@ -1,4 +1,5 @@
 using Crux.Hordes.Hosting;
+using Crux.Ingress;
 using Crux.Node.Systems;
 using Crux.Overlay;
 using Crux.Placement.Muster;
@@ -24,7 +25,7 @@ internal static class BuiltInSystems
         new("dns", context => new Picket.Dns.DnsSystem(context)),
         PlacementSystems.Dean,
         PlacementSystems.Proctor,
-        new("ingress", context => new Ingress.IngressSystem(context)),
+        new("ingress", context => new IngressSystem(context)),
         new(OverlaySystem.Name, context => new OverlaySystem(context)),
     ];
 }
