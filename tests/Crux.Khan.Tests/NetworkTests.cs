@@ -38,7 +38,7 @@ public sealed class NetworkTests
     [InlineData("any publish", "any publish 80", "already uses port 80")]
     [InlineData("any publish", "any = 81 publish 5353", "already publishes port 5353")]
     [InlineData("any publish", "any publish 70000", "port number")]
-    [InlineData("as DB", "as db:5432", "can't be used here")]
+    [InlineData("as DB", "as db:5432", "has no port")]
     [InlineData("as DB", "as localhost", "can't be used here")]
     [InlineData("as DB", "as \"db 1\"", "not a host name")]
     [InlineData("as DB", "as 127.0.0.1", "can't be the address")]

@@ -38,6 +38,7 @@ public sealed class SidecarTests
     [InlineData("= 9100", "= 9100 publish", "can't have 'publish'")]
     [InlineData("port stats = 9100", "uses mq1 as 127.0.0.1:9000", "can't have its own")]
     [InlineData("port stats = 9100", "network host", "or in a private one")]
+    [InlineData("db1 x2", "db1 after shipper1", "depend on each other")]
     [InlineData("run shipper1", "once shipper1", "A job can neither")]
     public void A_mistake_is_named(string right, string wrong, string message) => Assert.Contains(
         KhanList.Read(List.Replace(right, wrong, StringComparison.Ordinal)).Errors,

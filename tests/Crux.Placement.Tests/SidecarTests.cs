@@ -74,6 +74,19 @@ public sealed class SidecarTests
     }
 
     [Fact]
+    public void A_volume_that_one_list_adds_to_both_is_waited_for()
+    {
+        _flock.Nodes.ForEach(node => node.Starting += spec => Assert.True(
+            spec.Beside is not { Volumes.Count: > 0 } || node.Dean.Share!.Stored.Assignments.Single(it => it.Spec.Id == spec.Beside.Id).Spec.Volumes.Count > 0));
+
+        _flock.Apply("run web1 x3 {\n volume logs\n update 1 for 20s\n}\nrun ship1 beside web1 {\n exec \"/reader\"\n volume logs of web1\n}");
+        _flock.Run(180);
+
+        AssertPaired(3);
+        Assert.Equal(3, _flock.Nodes.SelectMany(node => node.Programs).Count(it => it.Program == "/reader"));
+    }
+
+    [Fact]
     public void A_sidecar_that_has_no_room_says_so()
     {
         _flock.Apply(List() + "run big1 beside web1 {\n exec \"/big\"\n memory 2GiB\n}");

@@ -6,4 +6,7 @@ builder.Services.AddSingleton<Names>();
 builder.Services.AddHealthChecks().AddCheck<Names>("names");
 // When a list runs it, CRUX_INSTANCE has the name under which it was published.
 builder.AddCruxService<GalumphService>(builder.Configuration["CRUX_INSTANCE"] ?? "galumph2_4");
-await builder.Build().RunAsync();
+var app = builder.Build();
+// For a browser, through a line such as: route "galumph.internal"
+app.MapGet("/", () => $"Galumph greets you from {builder.Configuration["CRUX_NODE_NAME"] ?? "this machine"}.\n");
+await app.RunAsync();

@@ -74,6 +74,7 @@ internal sealed class DashboardApi(CommandRun run, NodeConnection node)
             "GET /lost" => (await _monitor.Calls.ListLostAsync(new(), within)).Nodes,
             "GET /overview" => await _monitor.Calls.GetOverviewAsync(new() { Service = service, Node = Query(context, "node") }, within),
             "GET /health" => await ReadHealthAsync(service, within),
+            "GET /ingress" => await ReadIngressAsync(within),
             "GET /usage" => await SurveyAsync(context, Topic.Usage),
             "GET /events" => await SurveyAsync(context, Topic.Events),
             "GET /calls" => await SurveyAsync(context, Topic.Calls),
@@ -97,6 +98,13 @@ internal sealed class DashboardApi(CommandRun run, NodeConnection node)
         var request = new ShowHealthRequest { Level = HealthLevel.Service, Selector = new() { Api = service }, SinceMs = TimeSpan.MillisecondsPerHour, Pieces = TimelinePieces };
         using var call = node.Health.Show(request, within);
         return await call.ResponseStream.ReadAllAsync().SelectMany(part => part.Lines).Select(HealthLineJson.Of).ToListAsync();
+    }
+
+    private async Task<object> ReadIngressAsync(CallOptions within)
+    {
+        var overview = await Ingress.IngressCommand.CallsOf(_placement).GetStateAsync(new(), within);
+        var troubles = overview.Troubles.Select(it => $"{it.Text} {it.Advice}").Append(overview.Unavailable).Where(text => text.Length > 0);
+        return new { Overview = Ingress.RoutesJson.Of(overview), Troubles = troubles };
     }
 
     private async Task<PreviewReply> PlanAsync(HttpContext context)

@@ -28,9 +28,13 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
     {
         story.Title($"A flock of {options.Nodes} on this machine: one secret, and nothing else given.");
         await using var flock = TourFlock.Create();
+        Uri? page = null;
         try
         {
             await PlayAsync(flock, cancel);
+            // The packaged sample is a plugin, which has no page.
+            if (options is { Keep: true, Samples: not null } && options.Samples != UpOptions.PackagedSamples)
+                page = await TourPage.PublishAsync(Second, new CruxRunner(options.Crux, flock, story), flock, story, cancel);
         }
         catch (TourBrokeException problem)
         {
@@ -49,6 +53,8 @@ internal sealed class Tour(UpOptions options, Story story) : IAsyncDisposable
         if (keep)
             TellHowToUse(flock);
         using var dashboard = keep ? await TourDashboard.StartAsync(options.Crux, flock, story) : null;
+        if (keep && page is not null)
+            story.Raw($"The service, through the flock's ingress:\n  {page}");
         if (options.Json)
             story.Raw(_summary.ToJson());
         if (keep)

@@ -12,7 +12,8 @@ public static class ServiceOrder
 
     /// <summary>Names that depend on each other in a cycle, for placement or for <c>after</c>, the first one repeated at the end; null if there is no cycle.</summary>
     public static IReadOnlyList<string>? FindCycle(IReadOnlyList<Service> services) =>
-        FindCycle(services, service => service.PlacedAfter()) ?? FindCycle(services, service => service.After.Select(it => it.Service));
+        FindCycle(services, service => service.PlacedAfter())
+        ?? FindCycle(services, service => service.After.Select(it => it.Service).Append(service.Program.Beside).OfType<string>());
 
     /// <summary>The same for any kind of dependency.</summary>
     public static IReadOnlyList<string>? FindCycle(IReadOnlyList<Service> services, Func<Service, IEnumerable<string>> needs)

@@ -140,7 +140,9 @@ internal sealed class NetworkParser(TokenReader tokens)
     private string HostName(Token token, string text, ProgramSettings program)
     {
         var name = text.ToLowerInvariant();
-        if (name == "localhost" || tokens.Next.Is(":"))
+        if (name != "localhost" && tokens.Next.Is(":"))
+            throw new SyntaxException(tokens.Next, "A name of 'uses' has no port.", $"Remove it: {token.Quoted} leads to every port that the service declares.");
+        if (name == "localhost")
             throw new SyntaxException(token, $"{token.Quoted} can't be used here.", $"Write a name with no port, or an address: {UsesExample}");
         _ = HostParser.HostName(token, name);
         if (program.Network.Hosts.Any(host => host.Name == name))

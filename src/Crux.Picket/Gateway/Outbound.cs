@@ -35,15 +35,18 @@ internal static class Outbound
 
     private static async Task ReachAsync(Socket socket, NetAddress address, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(ReachLimit);
+        var connecting = socket.ConnectAsync(address.ToEndPoint(), cancellationToken).AsTask();
         try
         {
-            await socket.ConnectAsync(address.ToEndPoint(), limit.Token);
+            await connecting.WaitAsync(ReachLimit, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // In a burst this process may be late, although the kernel has long had the answer.
+            if (!connecting.IsCompleted && !socket.Poll(TimeSpan.Zero, SelectMode.SelectWrite))
+                throw new OperationCanceledException($"it did not answer within {ReachLimit.TotalSeconds:0} s");
+            await connecting;
         }
         catch (Exception problem) when (problem is SocketException or OperationCanceledException)
         {
-            throw new IOException($"TCP {address} can't be reached. Check that machine and its firewall.", problem);
+            throw new IOException($"TCP {address} can't be reached: {problem.Message.TrimEnd('.')}. Check that machine and its firewall.", problem);
         }
     }
 }

@@ -26,6 +26,7 @@ internal sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime 
     private uint _group;
     private long _startedMs, _startAtMs;
     private int _pauseMs;
+    private bool _isUnsaved;
 
     /// <summary>Whether the node wants a gateway.</summary>
     public bool IsWanted => _call is not null;
@@ -101,7 +102,9 @@ internal sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime 
                 hasExited = Collect();
                 if (_call is not null && _current is null && Libc.BootMs >= _startAtMs)
                     Start(_call);
-                due = _call is not null && _current is null ? _startAtMs : long.MaxValue;
+                if (_isUnsaved)
+                    Save();
+                due = _call is not null && _current is null ? _startAtMs : _isUnsaved ? Libc.BootMs + LongestPauseMs : long.MaxValue;
                 watched = [.. All().Select(process => process.Handle.Number())];
             }
             if (hasExited)
@@ -213,11 +216,14 @@ internal sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime 
                 File.Delete(StatePath());
             else
                 DurableFile.Replace(StatePath(), stored.ToByteArray());
+            _isUnsaved = false;
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            // A later launcher then starts another gateway, which takes this one's sockets.
-            log($"Can't record the gateway: {problem.Message}");
+            // It is tried again. Until then, a later launcher would start another gateway, which takes this one's sockets.
+            if (!_isUnsaved)
+                log($"Can't record the gateway: {problem.Message}");
+            _isUnsaved = true;
         }
     }
 }

@@ -142,6 +142,7 @@ internal sealed class Instance
         // Before the lock, which a slow disk may hold.
         for (long seen; (seen = LeaseMs) < untilMs && Interlocked.CompareExchange(ref _leaseMs, untilMs, seen) != seen;)
             Thread.Yield();
+        _site.Sidecars.ExtendLeases(Spec.Id, untilMs);
         lock (_gate)
             TryWrite();
     }
@@ -238,7 +239,7 @@ internal sealed class Instance
     {
         if (_tree is not null && _exit is null && now < _state.DrainDueBootMs && !_drainedBy.IsSupersetOf(_site.Gateways.Pids))
             return false;
-        _waitsForSidecars = !_site.Sidecars.TryStopAll(Spec.Id, _state.Interrupted) && Lifecycle.MayDelayStop(Spec, LeaseMs, now);
+        _waitsForSidecars = !StopSidecars() && (_tree is null || Lifecycle.MayDelayStop(Spec, LeaseMs, now));
         if (_waitsForSidecars)
             return false;
         _state.DrainDueBootMs = 0;
@@ -247,6 +248,8 @@ internal sealed class Instance
         _tree?.BeginStop();
         return true;
     }
+
+    private bool StopSidecars() => _site.Sidecars.TryStopAll(Spec.Id, _state.Interrupted);
 
     private void Supervise(ProcessTree tree, long now, HashSet<int> ready)
     {
@@ -261,7 +264,8 @@ internal sealed class Instance
         }
         if (_state.Phase == InstancePhase.Stopping && (_state.DrainDueBootMs > 0 || (now < _state.DueBootMs && tree.TerminateOthers())))
             return;
-        if (tree.Kill() || !tree.Cgroup.TryRemove())
+        // Once it counts as stopped, its lease may go to another instance.
+        if (tree.Kill() || (_state.Phase == InstancePhase.Stopping && !StopSidecars()) || !tree.Cgroup.TryRemove())
             return;
         _log.Pump(OutputLog.PipeBytes);
         _log.Close();

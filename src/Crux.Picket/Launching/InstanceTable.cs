@@ -95,7 +95,7 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
         if (All.Count(instance => instance.View.State.Phase != InstancePhase.Stopped) >= MaxInstances)
             throw new InstanceRefusedException($"This node has {MaxInstances} instances, which is the limit. Add nodes.");
         if (spec.Beside is not null)
-            spec.PrivateNetwork = DemandMain(spec).Spec.PrivateNetwork || spec.Beside.OwnNetwork;
+            SidecarRules.Inherit(call, DemandMain(spec));
         if (spec.Image && Container.FindObstacle(spec, site.Isolation) is { } obstacle)
             throw new InstanceRefusedException(obstacle);
         if (LauncherFeatures.FindProblem(spec, site.Features) is { } missing)
@@ -309,7 +309,9 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     private void AddSidecar(Instance sidecar)
     {
         site.Sidecars.Add(sidecar);
-        if (FindMain(sidecar.Spec) is null)
+        if (FindMain(sidecar.Spec) is { } main)
+            sidecar.ExtendLease(main.LeaseMs);
+        else
             sidecar.Stop();
     }
 

@@ -16,6 +16,14 @@ internal static class SidecarRules
     /// <summary>The id under which the launcher keeps the instance's private network.</summary>
     public static string NetworkOf(InstanceSpec spec) => SharesNetwork(spec) ? spec.Beside.Id : spec.Id;
 
+    /// <summary>Gives a sidecar the network and the lease of its main instance.</summary>
+    public static void Inherit(Protocol.StartCall sidecar, Instance main)
+    {
+        sidecar.Spec.PrivateNetwork = main.Spec.PrivateNetwork || sidecar.Spec.Beside.OwnNetwork;
+        sidecar.Spec.Exclusive = main.Spec.Exclusive;
+        sidecar.LeaseBootMs = main.LeaseMs;
+    }
+
     /// <summary>Why the sidecar can't run beside <paramref name="main"/>; null if it can.</summary>
     public static string? FindProblem(InstanceSpec sidecar, InstanceSpec main, bool isIsolating)
     {

@@ -12,6 +12,15 @@ internal sealed class SidecarTable
             _byMain[sidecar.Spec.Beside.Id] = [.. Running(sidecar.Spec.Beside.Id), sidecar];
     }
 
+    /// <summary>The sidecars of an exclusive instance run under its lease.</summary>
+    public void ExtendLeases(string main, long untilMs)
+    {
+        Instance[] running;
+        lock (_byMain)
+            running = [.. Running(main)];
+        Array.ForEach(running, sidecar => sidecar.ExtendLease(untilMs));
+    }
+
     /// <summary>Asks the sidecars of an instance to stop, and returns whether all have.</summary>
     public bool TryStopAll(string main, bool isShutdown)
     {

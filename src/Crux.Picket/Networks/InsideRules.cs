@@ -19,8 +19,7 @@ internal static class InsideRules
     {
         const string Resolver = NetworkLayout.Resolver;
         const int Gateway = NetworkLayout.GatewayPort;
-        var published = PortMap.Published(spec, assigned).Where(port => !port.IsUdp);
-        var closed = spec.Ports.Where(port => port is { Udp: true, HasPublished: false }).Select(port => PortMap.Inside(spec, assigned, port));
+        var published = PortMap.Published(spec, assigned);
         var addresses = spec.Uses.Where(use => use.Address.Length > 0).Select(use => use.Address.Split(':'));
         return $$"""
             table inet crux {
@@ -42,9 +41,9 @@ internal static class InsideRules
               chain from_outside {
                 type filter hook input priority 0
                 iifname != "{{Links.Inner}}" accept
-                {{Lines(published.Select(port => $"tcp dport {port.Inside} accept"))}}
+                {{Lines(published.Select(port => $"{port.Protocol} dport {port.Inside} accept"))}}
                 tcp flags & (syn | ack) == syn reject with tcp reset
-                {{Lines(closed.Select(port => $"udp dport {port} drop"))}}
+                meta l4proto udp ct state new drop
               }
               {{(spec.OutboundOff ? NoOutbound : "")}}
             }

@@ -130,7 +130,8 @@ internal sealed class ProctorQueries(NodeContext node)
     {
         if ((await node.Orders.LookAsync(cancellationToken)).Sealing.Uuid == 0)
             throw PlacementFault.Refused("The flock is not sealed, so it has no lists yet. Seal it with 'crux flock seal'.");
-        var leader = ProctorLink.LeaderOf(node.View.Current) ?? throw PlacementFault.Refused("Proctor is not running, because the flock has no elected leader. See 'crux leader'.");
+        var leader = ProctorLink.LeaderOf(node.View.Current)
+            ?? throw PlacementFault.Refused("Proctor can't be asked, because this node knows no elected leader. See 'crux leader'.");
         return new ProctorPeers.ProctorPeersClient(node.Peers.Connect(leader));
     }
 }

@@ -35,7 +35,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
         foreach (var (slot, version, stage) in step.Starts.Where(start => !onlyAdds || !facts.At(start.Slot.Index).Any()))
         {
             var main = version.Statement.Program.Beside is null ? "" : facts.Pairs?.MainAt(slot);
-            if (main is not null)
+            if (main is not null && facts.Pairs?.Suits(main, version.Statement.Program) != false)
                 Start(slot.Node, NewAssignment(version, slot.Index, main, facts), TrafficOf(stage, step.Plan));
         }
         if (facts.Pairs is { } pairs && !onlyAdds)
@@ -57,7 +57,7 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
         foreach (var orphan in pairs.Orphans)
             Stop(orphan.Node, orphan.Assignment.Id);
         var alone = pairs.Alone(book.InstancesOf(facts.Service.Name), facts.IsHeld)
-            .Where(main => facts.Unmet is null && !facts.Refusals.ContainsKey(main.Node));
+            .Where(main => facts.Unmet is null && !facts.Refusals.ContainsKey(main.Node) && pairs.Suits(main.Assignment.Id, facts.Plan.Service.Program));
         foreach (var main in alone.ToList())
             Start(main.Node, NewAssignment(facts.Service, main.Assignment.Index, main.Assignment.Id, facts), traffic: null);
     }

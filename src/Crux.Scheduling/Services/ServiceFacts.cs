@@ -116,7 +116,10 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
         new($"{Service.Name}.{instance.Assignment.Index} on {Nodes[instance.Node].Inventory.Name} {problem.TrimEnd('.')}", instance.Assignment.Id, Nodes[instance.Node].Inventory.Name);
 
     private string? FindMissingMain(Slot slot) =>
-        Pairs is null || Pairs.MainAt(slot) is not null ? null : $"{Plan.Service.Program.Beside}.{slot.Index} to be placed";
+        Pairs is null ? null
+        : Pairs.MainAt(slot) is not { } main ? $"{Plan.Service.Program.Beside}.{slot.Index} to be placed"
+        : Pairs.Suits(main, Plan.Service.Program) ? null
+        : $"{Plan.Service.Program.Beside}.{slot.Index} to get the version that has its volumes";
 
     private static Dictionary<int, PlacedInstance[]> GroupByIndex(IReadOnlyList<PlacedInstance> instances)
     {

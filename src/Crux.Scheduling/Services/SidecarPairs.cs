@@ -1,3 +1,4 @@
+using Crux.Khan.Model;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Nodes;
 
@@ -11,6 +12,7 @@ internal sealed class SidecarPairs
 {
     private readonly IReadOnlyList<PlacedInstance> _main;
     private readonly Dictionary<(int Index, NodeId Node), string> _staying;
+    private readonly Dictionary<string, ICollection<string>> _volumes;
 
     /// <param name="main">The instances of the main service, the newest first.</param>
     /// <param name="planned">Where that service's plan has its indexes.</param>
@@ -19,10 +21,10 @@ internal sealed class SidecarPairs
         var places = planned.Select(it => (it.Index, it.Node)).ToHashSet();
         _main = main;
         _staying = main.Where(it => places.Contains(PlaceOf(it))).DistinctBy(PlaceOf).ToDictionary(PlaceOf, it => it.Assignment.Id);
-        var assigned = main.Select(it => it.Assignment.Id).ToHashSet();
+        _volumes = main.DistinctBy(it => it.Assignment.Id).ToDictionary(it => it.Assignment.Id, it => (ICollection<string>)it.Assignment.Volumes);
         // An instance of an earlier statement that had no such main service is replaced as in any update.
         var isPaired = sidecars.ToLookup(it => it.Assignment.Beside.StartsWith($"{service}.", StringComparison.Ordinal));
-        Orphans = [.. isPaired[true].Where(it => !assigned.Contains(it.Assignment.Beside))];
+        Orphans = [.. isPaired[true].Where(it => !_volumes.ContainsKey(it.Assignment.Beside))];
         Reconciled = [.. sidecars.Except(isPaired[true].Where(it => it.Assignment.Beside != MainAt(it.Slot)))];
     }
 
@@ -34,6 +36,10 @@ internal sealed class SidecarPairs
 
     /// <summary>The id of the main instance that stays at a slot; null if there is none yet.</summary>
     public string? MainAt(Slot slot) => _staying.GetValueOrDefault((slot.Index, slot.Node));
+
+    /// <summary>Whether a main instance has all volumes that a version of the sidecar mounts. One list may add a volume to both.</summary>
+    public bool Suits(string main, ProgramSettings sidecar) => sidecar.SharedVolumes.Count == 0
+        || (_volumes.TryGetValue(main, out var names) && sidecar.SharedVolumes.All(volume => names.Contains(volume.Name)));
 
     /// <summary>The main instances that lack a sidecar, and that the reconciler gives none.</summary>
     /// <param name="isHeld">Whether a hold keeps the reconciler from starting any.</param>

@@ -21,6 +21,7 @@ internal sealed class WebSite(RunningFlock flock)
     /// <summary>The nodes have no route to anything but each other, so no public authority can be reached.</summary>
     public async Task StartAsync()
     {
+        flock.Nodes.ToList().ForEach(StartNode);
         flock.Write("hosts", $"127.0.0.1 localhost\n10.77.0.1 {string.Join(' ', Hosts)}\n10.77.0.3 astray.example\n");
         flock.Write("server.py", WebPrograms.Server);
         flock.Write("load.py", WebPrograms.Load);
@@ -39,7 +40,6 @@ internal sealed class WebSite(RunningFlock flock)
         await Client.RunAsync($"cp /usr/bin/lego lego.real; {SelfSigned("pebble", "IP:10.77.0.3")}; {Mounts}");
         await Task.WhenAll(Shells.Take(2).Select(shell => shell.RunAsync(Mounts)));
         Client.Start("PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 PEBBLE_AUTHZREUSE=0 exec pebble -config pebble.json >pebble.log 2>&1");
-        flock.Nodes.ToList().ForEach(StartNode);
         await flock.Flock.WhenWholeAsync(flock.Nodes, RunningFlock.Limit, Cancel);
         await flock.CruxAsync("flock", "seal", "--expect", "3");
         await Client.UntilAsync("curl -sf --cacert pebble.pem https://10.77.0.3:15000/roots/0 >roots.pem");

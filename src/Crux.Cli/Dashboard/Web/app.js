@@ -4,6 +4,7 @@ import { h, patch } from './dom.js';
 import { eventsPage } from './events.js';
 import { filesPage } from './files.js';
 import { flockPage, nodePage } from './flock.js';
+import { ingressPage } from './ingress.js';
 import { listPage, listsPage } from './lists.js';
 import { Visit } from './live.js';
 import { badge, choice, notice } from './parts.js';
@@ -18,6 +19,7 @@ const sections = [
   { path: 'files', title: 'Files', page: filesPage, icon: 'M3 2h6l4 4v8H3zM9 2v4h4' },
   { path: 'calls', title: 'Calls', page: callsPage, icon: 'M2 5h12l-3-3M14 11H2l3 3' },
   { path: 'events', title: 'Events', page: eventsPage, icon: 'M1 8h3l2-5 4 10 2-5h3' },
+  { path: 'ingress', title: 'Ingress', page: ingressPage, icon: 'M9 2h5v12H9M1 8h9M7 5l3 3-3 3' },
 ];
 
 const shell = new Visit(redraw);
