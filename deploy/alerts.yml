@@ -105,3 +105,10 @@ groups:
         annotations:
           summary: "The trust rules keep refusing calls to {{ $labels.crux_service }}."
           description: "'crux calls {{ $labels.crux_service }}' names the callers."
+      - alert: CruxCertificateExpiring
+        expr: min by (job, crux_host) (crux_ingress_certificate_expiry_seconds) < 10 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.crux_host }} expires in {{ $value | humanizeDuration }}."
+          description: "'crux ingress' says why it is not renewed."

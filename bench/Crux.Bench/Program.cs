@@ -46,6 +46,7 @@ Bench[] benches =
     UpdateContest.Bench,
     HealingContest.Bench,
     NetworkContest.Bench,
+    IngressContest.Bench,
     ProgramsContest.Bench,
     HordesBench.Bench,
     Crux.Bench.Volumes.VolumesBench.Bench,

@@ -6,7 +6,7 @@ internal static class HordeChoice
     /// <summary>These commands and their subcommands. The others concern the whole flock.</summary>
     private static readonly string[] Commands =
     [
-        "run", "begat", "publish", "plan", "apply", "update", "delete", "restart", "job", "jobs", "ps", "logs", "exec", "connect", "why", "whatif", "lists", "muster", "services", "lookup", "health",
+        "run", "begat", "publish", "plan", "apply", "update", "delete", "restart", "job", "jobs", "ps", "logs", "exec", "connect", "ingress", "why", "whatif", "lists", "muster", "services", "lookup", "health",
         "manifest", "secret set", "secret allow", "volume", "files ls", "files get", "dashboard", "top", "events", "calls", "log", "audit", "horde show", "horde operator", "horde peer",
     ];
 

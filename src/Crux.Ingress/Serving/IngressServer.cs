@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
+using Crux.Khan;
 using Crux.Picket.Gateway;
 using Crux.Picket.Linux;
 using Google.Protobuf;
@@ -133,8 +134,9 @@ internal sealed class IngressServer : HttpSide
     private ValueTask<SslServerAuthenticationOptions> ChooseCertificate(TlsHandshakeCallbackContext context)
     {
         var site = _sites.Current;
-        var name = context.ClientHelloInfo.ServerName is { Length: > 0 } named
-            ? RouteTable<ServedRoute>.NameOf(named)
+        // .NET has turned an international name into Unicode.
+        var name = HostNames.TryNormalize(context.ClientHelloInfo.ServerName ?? "", out var named)
+            ? named
             : $"{context.Connection.Features.GetRequiredFeature<ClientConnection>().LocalAddress}";
         return new(new SslServerAuthenticationOptions
         {

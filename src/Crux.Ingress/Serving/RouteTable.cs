@@ -9,7 +9,7 @@ internal sealed class RouteTable<T>(IEnumerable<(string Host, string Path, T Val
     private readonly Dictionary<string, (string Path, T Value)[]> _byHost = routes.GroupBy(route => route.Host).ToDictionary(
         host => host.Key, host => host.OrderByDescending(route => route.Path.Length).Select(route => (route.Path, route.Value)).ToArray());
 
-    /// <summary>The name in a <c>Host</c> header or a TLS handshake, as routes spell it.</summary>
+    /// <summary>The name in a <c>Host</c> header, as routes spell it.</summary>
     public static string NameOf(string header)
     {
         var colon = header.LastIndexOf(':');

@@ -73,6 +73,7 @@ public sealed class IngressTests
         await client.RunAsync("crux ingress cert renew shop.example");
         await client.UntilAsync($"[ \"$({Fingerprint(1)})\" != '{issued.Trim()}' ] && [ \"$({Fingerprint(1)})\" = \"$({Fingerprint(2)})\" ]");
         Assert.Equal("one\n", await client.RunAsync($"{Curl} https://shop.example/"));
+        await site.Shells[0].UntilAsync("curl -s 127.0.0.1:9464/metrics | grep '^crux_ingress_certificate_expiry_seconds.*shop.example'");
 
         // The third node keeps group info and votes, and has no key of a certificate in the clear.
         const string Keys = "grep -rl -e 'PRIVATE KEY' --exclude-dir=launcher --exclude-dir=pastiche";

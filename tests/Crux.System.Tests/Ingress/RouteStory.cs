@@ -35,13 +35,12 @@ internal sealed class RouteStory(WebSite site)
         }
         """;
 
-    // It speaks HTTP/2 only, and ends its answer with a trailer.
+    // It speaks HTTP/2 only, and ends its answer with a trailer. With ssi the answer has no length, as in gRPC.
     private const string Grpc = """
         daemon off; pid grpc.pid; events {}
         http {
           access_log off; client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t;
-          server { listen ${port.grpc} http2; add_trailer grpc-status 0; location / { proxy_pass http://127.0.0.1:1; error_page 502 = @ok; }
-                   location @ok { return 200 ok; } }
+          server { listen ${port.grpc} http2; ssi on; ssi_types *; add_trailer grpc-status 0; return 200 ok; }
         }
         """;
 

@@ -25,6 +25,8 @@ public sealed class RunningTourTests
                 tour.Summary.GetProperty("acts").EnumerateArray().Select(act => act.GetProperty("act").GetString()));
 
             Assert.Matches(@"http://127\.0\.0\.1:\d+/#token=\w{32}", tour.Process.Out);
+            Assert.Contains("It answers: Galumph greets you from", tour.Process.Out);
+            Assert.Matches(@"ingress:\n +http://127\.[\d.]+:\d+/\n", tour.Process.Out);
             var exports = tour.Process.Out.Split('\n').Single(line => line.Contains("export ")).Trim().Split(' ')[1..];
             var run = tour.Lab.Start("crux", "env", [.. exports, Programs.CruxCli, "run", Path.Combine(Programs.Root, "samples/hello.sh"), "--as", "hello_1", "-n", "3", "--timeout", "60s"]);
             Assert.True(await run.WaitForExitAsync(Limit, cancel) == 0, run.Story);

@@ -1,4 +1,4 @@
-namespace Crux.System.Tests.Ingress;
+namespace Crux.System.Tests.Lab;
 
 /// <summary>The server and the clients of the ingress's story and its benchmark. They know nothing of Crux.</summary>
 internal static class WebPrograms

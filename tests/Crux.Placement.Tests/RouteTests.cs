@@ -1,0 +1,108 @@
+using Crux.Ingress;
+using Crux.Ingress.Tables;
+using Crux.Intent;
+using Crux.Intent.Snapshots;
+using Crux.Placement.Tests.Simulation;
+using Crux.Scheduling;
+
+namespace Crux.Placement.Tests;
+
+/// <summary>Which nodes serve which routes, with proctor and the deans in virtual time.</summary>
+public sealed class RouteTests
+{
+    private const string List = "ingress on name == \"n1\"\nrun web1 x2 {\n port http\n route \"shop.example\" to http\n}\n";
+
+    private readonly SimulatedFlock _flock = new(2);
+    private readonly TableRules _rules;
+    private IngressTable _table;
+
+    public RouteTests()
+    {
+        _rules = new(_flock.Nodes[0].Id);
+        _flock.Invariant = () => _table = _rules.Next(new(_flock.Proctor.Catalog, new()), _table, new Dictionary<string, string>(), _flock.Now);
+        _flock.Apply(List);
+        _flock.RunUntil("done");
+        _flock.Run(5);
+    }
+
+    private string Routes => string.Join(' ', _table.Routes.Select(route => $"{route.Host}{route.Path}>{route.Service}:{string.Join(',', route.Ports)}"));
+
+    private string Duties => string.Join(' ', _flock.Nodes.Select(node => node.Dean.Duties is { HasIngress: true } duties ? $"{duties.Ingress}" : "-"));
+
+    [Fact]
+    public void A_drain_and_a_mistyped_set_leave_the_ingress_where_it_is()
+    {
+        Assert.Equal("True False", Duties);
+        _flock.Write(IntentKeys.Drains + _flock.Nodes[0].Id, "n1"u8.ToArray());
+        _flock.Run(5);
+        Assert.Equal(("True False", true), (Duties, _table.Draining));
+
+        var typo = List.Replace("n1", "m1", StringComparison.Ordinal);
+        Assert.Contains(_flock.Preview(new() { List = SimulatedFlock.Body(typo) }).Warnings, it => it.StartsWith("No node is in", StringComparison.Ordinal));
+        _flock.Apply(typo);
+        _flock.Run(5);
+        Assert.Equal("- -", Duties);
+
+        _flock.Apply(List.Replace("n1", "n2", StringComparison.Ordinal));
+        _flock.Run(5);
+        Assert.Equal("False True", Duties);
+    }
+
+    [Fact]
+    public void A_new_route_restarts_nothing_and_a_renamed_port_is_known_by_both_names()
+    {
+        var pids = _flock.Pids("web1");
+        _flock.Apply(List.Replace(" route", " route \"a.example/x\"\n route", StringComparison.Ordinal));
+        _flock.Run(5);
+        Assert.Equal(pids, _flock.Pids("web1"));
+        Assert.Equal("a.example/x>web1: shop.example>web1:http", Routes);
+
+        _flock.Apply(List.Replace("http", "web", StringComparison.Ordinal));
+        _flock.RunUntil(() => _flock.Running("web1").Count == 3);
+        Assert.Equal("shop.example>web1:web,http", Routes);
+    }
+
+    [Fact]
+    public void Routes_outlast_a_lost_store_and_the_removal_of_their_operator()
+    {
+        _flock.RemoveOperator();
+        _flock.Run(5);
+        Assert.Equal("shop.example>web1:http", Routes);
+        Assert.Null(new TableRules(default).Next(new(_flock.Proctor.Catalog, new()), null, new Dictionary<string, string>(), _flock.Now));
+
+        _flock.Restore(backup: null);
+        _flock.Run(300);
+        Assert.Equal("shop.example>web1:http", Routes);
+        Assert.DoesNotContain("False", Duties.Split(' ')[0]);
+
+        _flock.ReleaseHold();
+        _flock.Run(70);
+        Assert.Equal(("", "False False"), (Routes, Duties));
+    }
+
+    [Theory]
+    [InlineData("shop.example", "belongs to 'web1'")]
+    [InlineData("http://SHOP.example/", "belongs to 'web1'")]
+    public void A_route_of_another_service_is_refused(string route, string reason)
+    {
+        var body = SimulatedFlock.Body($"run other1 {{\n exec \"/other\"\n port http\n route \"{route}\"\n}}");
+        body.Name = "other";
+
+        Assert.Contains(reason, Assert.Throws<RefusalException>(() => _flock.Preview(new() { List = body })).Message);
+    }
+
+    [Theory]
+    [InlineData("shop.example", "shop.example", false)]
+    [InlineData("*.shop.example", "a.shop.example", false)]
+    [InlineData("a.shop.example", "*.shop.example", false)]
+    [InlineData("shop.example", "a.shop.example", true)]
+    [InlineData("a.shop.example", "b.shop.example", true)]
+    public void A_host_name_belongs_to_one_horde(string first, string second, bool isFree)
+    {
+        var claims = new RouteClaims();
+        Assert.Null(claims.Add("team--web1", new(first, "", false, "")));
+        Assert.Null(claims.Add("team--web2", new(first, "/b", false, "")));
+
+        Assert.Equal(isFree, claims.Add("other--web1", new(second, "/c", false, "")) is null);
+    }
+}
