@@ -82,7 +82,7 @@ public sealed class CertificateTests
     [InlineData(61, "It was refused.", true, "expires on 2027-04-01")]
     [InlineData(64, "", true, "expires on 2027-04-01")]
     [InlineData(91, "It was refused.", true, "expired on 2027-04-01")]
-    public void A_certificate_is_renewed_after_two_thirds_of_its_life_and_stays_in_use_until_then(int day, string problem, bool isDue, string warning)
+    public void A_certificate_is_renewed_after_two_thirds_of_its_life_and_stays_in_use_until_then(int day, string problem, bool isDue, string? warning)
     {
         const string Host = "shop.example", Directory = "https://acme.example/";
         var stored = Stored(Host, days: 90, Directory);
@@ -114,7 +114,7 @@ public sealed class CertificateTests
     {
         var (root, rootKey) = FlockAuthority.Create("mill", Start);
         using var leaf = FlockAuthority.Issue(new() { Stored = root, PrivateKey = rootKey }, "*.shop.example", Start);
-        var key = leaf.GetECDsaPrivateKey().ExportECPrivateKeyPem();
+        var key = leaf.GetECDsaPrivateKey()!.ExportECPrivateKeyPem();
         var text = $"Bag Attributes\n{root.Chain}\n{key}\n\n{leaf.ExportCertificatePem()}".ReplaceLineEndings("\r\n");
 
         var (stored, read) = PemCertificate.Read(text, text, Start);
@@ -129,7 +129,8 @@ public sealed class CertificateTests
         {
             var at = random.Next(text.Length - 1);
             var damaged = text.Remove(at, 1).Insert(at, random.GetString("Az09-\n ", random.Next(2)));
-            Assert.True(Record.Exception(() => PemCertificate.Read(damaged, damaged, Start)) is null or FormatException, $"Round {round}");
+            var problem = Record.Exception(() => PemCertificate.Read(damaged, damaged, Start));
+            Assert.True(problem is null or FormatException, $"{problem}\n{damaged}");
         }
     }
 

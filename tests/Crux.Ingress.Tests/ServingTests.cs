@@ -23,7 +23,7 @@ public sealed class ServingTests
     [InlineData("a.b.shop.example", "/", null)]
     [InlineData("[::1]:80", "/", null)]
     [InlineData("", "", null)]
-    public void The_exact_host_and_the_longest_prefix_win(string host, string path, string route) =>
+    public void The_exact_host_and_the_longest_prefix_win(string host, string path, string? route) =>
         Assert.Equal(route, Table.Find(RouteTable<string>.NameOf(host), path));
 
     [Theory]
@@ -33,7 +33,7 @@ public sealed class ServingTests
     [InlineData("10.0.0.1", "", "10.0.0.1", true)]
     public void Only_a_listed_proxy_is_believed_and_only_about_its_own_client(string peer, string said, string client, bool isSecure)
     {
-        IHeaderDictionary headers = new HeaderDictionary { ["x-forwarded-for"] = said, ["X-Forwarded-Proto"] = "https", ["X_Real_IP"] = "1", ["Proxy"] = "x" };
+        var headers = new HeaderDictionary { ["x-forwarded-for"] = said, ["X-Forwarded-Proto"] = "https", ["X_Real_IP"] = "1", ["Proxy"] = "x" };
 
         Assert.Equal((client, isSecure), new ForwardedHeaders(["10.0.0.0/24"]).Rewrite(headers, IPAddress.Parse(peer), peer, isTls: false));
         Assert.Equal(client, headers["X-Forwarded-For"]);
@@ -65,7 +65,7 @@ public sealed class ServingTests
         Backend near = Create(new()), far = Create(new() { Tier = 1 }), canary = Create(new() { Tier = 2, Share = 0.25 }), gone = Create(new());
         var (choice, random) = (new BackendChoice([near, far, canary], [gone], isComplete: false), new Random(105));
 
-        var picks = Enumerable.Range(0, 4_000).CountBy(_ => choice.Pick(null, 0, random)).ToDictionary();
+        var picks = Enumerable.Range(0, 4_000).CountBy(_ => choice.Pick(null, 0, random)!).ToDictionary();
         Assert.InRange(picks[canary], 900, 1_100);
         Assert.Equal(4_000, picks[canary] + picks[near]);
 

@@ -14,7 +14,7 @@ public sealed class RouteTests
 
     private readonly SimulatedFlock _flock = new(2);
     private readonly TableRules _rules;
-    private IngressTable _table;
+    private IngressTable? _table;
 
     public RouteTests()
     {
@@ -25,27 +25,27 @@ public sealed class RouteTests
         _flock.Run(5);
     }
 
-    private string Routes => string.Join(' ', _table.Routes.Select(route => $"{route.Host}{route.Path}>{route.Service}:{string.Join(',', route.Ports)}"));
+    private string Routes => string.Join(' ', _table!.Routes.Select(route => $"{route.Host}{route.Path}>{route.Service}:{string.Join(',', route.Ports)}"));
 
-    private string Duties => string.Join(' ', _flock.Nodes.Select(node => node.Dean.Duties is { HasIngress: true } duties ? $"{duties.Ingress}" : "-"));
+    private string Duties => string.Join(' ', _flock.Nodes.Select(node => node.Dean.Duties.Ingress));
 
     [Fact]
     public void A_drain_and_a_mistyped_set_leave_the_ingress_where_it_is()
     {
-        Assert.Equal("True False", Duties);
+        Assert.Equal("Serve None", Duties);
         _flock.Write(IntentKeys.Drains + _flock.Nodes[0].Id, "n1"u8.ToArray());
         _flock.Run(5);
-        Assert.Equal(("True False", true), (Duties, _table.Draining));
+        Assert.Equal(("Serve None", true), (Duties, _table!.Draining));
 
         var typo = List.Replace("n1", "m1", StringComparison.Ordinal);
         Assert.Contains(_flock.Preview(new() { List = SimulatedFlock.Body(typo) }).Warnings, it => it.StartsWith("No node is in", StringComparison.Ordinal));
         _flock.Apply(typo);
         _flock.Run(5);
-        Assert.Equal("- -", Duties);
+        Assert.Equal("AsBefore AsBefore", Duties);
 
         _flock.Apply(List.Replace("n1", "n2", StringComparison.Ordinal));
         _flock.Run(5);
-        Assert.Equal("False True", Duties);
+        Assert.Equal("None Serve", Duties);
     }
 
     [Fact]
@@ -73,11 +73,11 @@ public sealed class RouteTests
         _flock.Restore(backup: null);
         _flock.Run(300);
         Assert.Equal("shop.example>web1:http", Routes);
-        Assert.DoesNotContain("False", Duties.Split(' ')[0]);
+        Assert.DoesNotContain("None", Duties.Split(' ')[0]);
 
         _flock.ReleaseHold();
         _flock.Run(70);
-        Assert.Equal(("", "False False"), (Routes, Duties));
+        Assert.Equal(("", "None None"), (Routes, Duties));
     }
 
     [Theory]

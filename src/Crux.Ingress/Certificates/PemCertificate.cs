@@ -1,3 +1,4 @@
+using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Crux.Khan;
@@ -20,19 +21,14 @@ internal static class PemCertificate
             throw new FormatException("The key is protected by a password. Remove that with 'openssl pkey -in OLD -out NEW'.");
         if (!key.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
             throw new FormatException("There is no private key in PEM form. Name its file with --key.");
-        var all = ReadChain(chain);
-        var leaf = all.FirstOrDefault(certificate => Fits(certificate.ExportCertificatePem(), key))
-            ?? throw new FormatException("The key belongs to none of the certificates, or is neither RSA nor ECDSA.");
-        if (leaf.NotAfter <= now)
-            throw new FormatException($"The certificate expired on {leaf.NotAfter.ToUniversalTime():yyyy-MM-dd}.");
-        using var joined = X509Certificate2.CreateFromPem(leaf.ExportCertificatePem(), key);
-        using var secret = (AsymmetricAlgorithm?)joined.GetECDsaPrivateKey() ?? joined.GetRSAPrivateKey()
-            ?? throw new FormatException("The key is neither RSA nor ECDSA.");
-        var stored = Describe(leaf);
-        stored.Chain += string.Concat(all.Except([leaf]).Select(other => other.ExportCertificatePem() + '\n'));
-        return stored.Names.Count > 0
-            ? (stored, secret.ExportPkcs8PrivateKeyPem())
-            : throw new FormatException("The certificate has no host name among its subject alternative names, so browsers would refuse it.");
+        try
+        {
+            return Join(ReadChain(chain), key, now);
+        }
+        catch (Exception problem) when (problem is CryptographicException or ArgumentException or NotSupportedException or AsnContentException)
+        {
+            throw new FormatException("A certificate in the file is damaged.");
+        }
     }
 
     public static StoredCertificate Describe(X509Certificate2 certificate)
@@ -58,23 +54,32 @@ internal static class PemCertificate
             using var joined = X509Certificate2.CreateFromPem(chain, key);
             return joined.HasPrivateKey;
         }
-        catch (Exception problem) when (problem is CryptographicException or ArgumentException)
+        catch (Exception problem) when (problem is CryptographicException or ArgumentException or NotSupportedException)
         {
             return false;
         }
     }
 
+    private static (StoredCertificate Stored, string Key) Join(X509Certificate2Collection all, string key, DateTimeOffset now)
+    {
+        var leaf = all.FirstOrDefault(certificate => Fits(certificate.ExportCertificatePem(), key))
+            ?? throw new FormatException("The key belongs to none of the certificates, or is neither RSA nor ECDSA.");
+        if (leaf.NotAfter <= now)
+            throw new FormatException($"The certificate expired on {leaf.NotAfter.ToUniversalTime():yyyy-MM-dd}.");
+        using var joined = X509Certificate2.CreateFromPem(leaf.ExportCertificatePem(), key);
+        using var secret = (AsymmetricAlgorithm?)joined.GetECDsaPrivateKey() ?? joined.GetRSAPrivateKey()
+            ?? throw new FormatException("The key is neither RSA nor ECDSA.");
+        var stored = Describe(leaf);
+        stored.Chain += string.Concat(all.Except([leaf]).Select(other => other.ExportCertificatePem() + '\n'));
+        return stored.Names.Count > 0
+            ? (stored, secret.ExportPkcs8PrivateKeyPem())
+            : throw new FormatException("The certificate has no host name among its subject alternative names, so browsers would refuse it.");
+    }
+
     private static X509Certificate2Collection ReadChain(string chain)
     {
         var all = new X509Certificate2Collection();
-        try
-        {
-            all.ImportFromPem(chain);
-        }
-        catch (CryptographicException)
-        {
-            throw new FormatException("A certificate in the file is damaged.");
-        }
+        all.ImportFromPem(chain);
         return all.Count > 0 ? all : throw new FormatException("There is no certificate in PEM form. Convert it with 'openssl x509 -inform der'.");
     }
 }

@@ -7,8 +7,10 @@ namespace Crux.Ingress.Serving;
 /// <summary>A transport for Kestrel whose connections the gateway has accepted. The gateway keeps the listeners, to pass them to its successor.</summary>
 internal sealed class ConnectionQueue : EndPoint, IConnectionListener
 {
-    // The gateway limits the connections.
-    private readonly Channel<ConnectionContext> _accepted = Channel.CreateUnbounded<ConnectionContext>();
+    /// <summary>Kestrel takes each at once. With more waiting, a further one is closed.</summary>
+    private const int MaxWaiting = 16_384;
+
+    private readonly Channel<ConnectionContext> _accepted = Channel.CreateBounded<ConnectionContext>(MaxWaiting);
 
     public EndPoint EndPoint => this;
 

@@ -5,6 +5,7 @@ using Crux.Picket.Gateway;
 using Crux.Picket.Proxy;
 using Crux.Placement;
 using Crux.Placement.Dean;
+using Crux.Scheduling;
 using Crux.Store.Secrets;
 using Google.Protobuf;
 
@@ -53,9 +54,9 @@ internal sealed class TableDriver
         while (true)
         {
             if (_table is null)
-                await duties.WatchAsync(stopping).AnyAsync(it => it.Ingress, stopping);
+                await duties.WatchAsync(stopping).AnyAsync(it => it.Ingress == IngressDuty.Serve, stopping);
             await Loops.UntilFirstEndsAsync(
-                stopping, ServeAsync, async token => await duties.WatchAsync(token).AnyAsync(it => it is { HasIngress: true, Ingress: false }, token));
+                stopping, ServeAsync, async token => await duties.WatchAsync(token).AnyAsync(it => it.Ingress == IngressDuty.None, token));
             stopping.ThrowIfCancellationRequested();
             _term = null;
             Publish(null);

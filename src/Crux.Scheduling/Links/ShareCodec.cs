@@ -56,8 +56,9 @@ internal sealed class ShareCodec
         return message;
     }
 
-    private static Duties Combine(Duties current, Duties versions) => new(current.HasIngress ? new() { Ingress = current.Ingress } : new())
+    private static Duties Combine(Duties current, Duties versions) => new()
     {
+        Ingress = current.Ingress,
         Traffic = { current.Traffic },
         Watch = { current.Watch },
         Fetch = { current.Fetch },

@@ -138,7 +138,7 @@ internal sealed class ShareComposer(ulong epoch)
             Shadowing = { _shadowing.All },
         };
         if (Ingress.Chosen is { } ingress)
-            duties.Ingress = ingress.Contains(node.Id);
+            duties.Ingress = ingress.Contains(node.Id) ? IngressDuty.Serve : IngressDuty.None;
         foreach (var service in services)
         {
             foreach (var (key, value) in situation.Intent.Envoys.GetValueOrDefault(service)?.Values ?? [])

@@ -128,10 +128,10 @@ internal sealed class RouteStory(WebSite site)
         Assert.Equal("team.internal\n", await shell.RunAsync("crux ingress --horde team --json | grep -oP '\"host\":\"\\K[^\"]+'"));
         Assert.DoesNotContain("shop.internal", await shell.RunAsync("crux logs --access --horde team"));
 
-        await shell.RunAsync("crux trust allow other1 web1 --horde team");
+        await shell.RunAsync("crux trust allow team/other1 team/web1");
         await shell.UntilAsync($"{Curl} https://team.internal/ | grep 503");
         await shell.UntilAsync("crux ingress | tr -s ' \n' ' ' | grep \"trust rules don't let team/crux-ingress\"");
-        await shell.RunAsync("crux trust allow crux-ingress web1 --horde team");
+        await shell.RunAsync("crux trust allow team/crux-ingress team/web1");
         await shell.UntilAsync($"{Curl} https://team.internal/ | grep -x team");
         await shell.RunAsync("crux delete team --horde team");
     }
