@@ -69,7 +69,7 @@ public sealed class MoveFaultTests
         switch (fault)
         {
             case "source dies" or "target dies":
-                node.PowerOff();
+                PowerOff(world, node);
                 break;
             case "source is cut off" or "target is cut off":
                 node.IsConnected = false;
@@ -88,7 +88,7 @@ public sealed class MoveFaultTests
                 var stored = node.Dean.Share;
                 world.Flock.Run(3);
                 node.Dean.Share = stored;
-                node.PowerOff();
+                PowerOff(world, node);
                 node.IsConnected = false;
                 node.PowerOn();
                 break;
@@ -96,6 +96,13 @@ public sealed class MoveFaultTests
                 world.Cancel(index);
                 break;
         }
+    }
+
+    // For at least a step, which ends its stream to proctor.
+    private static void PowerOff(MovingFlock world, SimulatedNode node)
+    {
+        node.PowerOff();
+        world.Flock.Run(0.5);
     }
 
     private static void Mend(MovingFlock world)

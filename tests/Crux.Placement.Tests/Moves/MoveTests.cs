@@ -98,6 +98,23 @@ public sealed class MoveTests
     }
 
     [Fact]
+    public void The_old_copy_takes_over_from_a_lost_node_only_when_an_operator_releases_the_binding()
+    {
+        var world = new MovingFlock();
+        world.Request("n3");
+        world.Flock.RunUntil(() => world.MoveOf()!.Phase == MovePhase.Starting);
+        world.Nodes[2].PowerOff();
+        world.Flock.Run(120);
+        Assert.Empty(world.Flock.Running("web1"));
+
+        world.Flock.Commit([new(IntentKeys.Volumes + "web1.0.data", null), new(IntentKeys.Moves + "web1.0", null)]);
+        world.Flock.Run(10);
+        world.Nodes[2].PowerOn();
+        world.Flock.Run(10);
+        Assert.Equal(("n1", "web1.0.data n1 in-use", 0), (world.Flock.Where("web1"), world.Volumes, world.Nodes[2].Disk.IncomingCount));
+    }
+
+    [Fact]
     public void A_volume_that_no_list_uses_moves_too()
     {
         var world = new MovingFlock();
