@@ -8,8 +8,6 @@ namespace Crux.Bench.Compose;
 /// <param name="Differences">Null if Compose refuses the file, or is not installed.</param>
 internal sealed record FileResult(string Name, List<(string Topic, string Text)> Errors, List<string> Todos, List<string>? Differences)
 {
-    private static readonly Dictionary<string, string> Variables = new() { ["HOME"] = "/srv/operator" };
-
     public bool IsImported => Errors.Count == 0;
 
     public static FileResult Measure(string crux, string path, string name)
@@ -23,9 +21,11 @@ internal sealed record FileResult(string Name, List<(string Topic, string Text)>
         if (code == 0 && !PassesCheck(crux, path, $"{answer!["list"]}"))
             errors.Add(("khan check", "the list has errors"));
         var isFirstChoice = Crux.Compose.ComposeOptions.DefaultNames.First(it => File.Exists(Path.Join(Path.GetDirectoryName(path), it))) == Path.GetFileName(path);
-        var differences = Oracle.Program is null ? null : Oracle.Compare(new([path]) { AddsOverride = isFirstChoice }, Variables, isFirstChoice ? [] : ["-f", path]);
+        var differences = Oracle.Program is null ? null : Oracle.Compare(new([path]) { AddsOverride = isFirstChoice }, VariablesOf(path), isFirstChoice ? [] : ["-f", path]);
         return new(name, errors, [.. messages["todo"].Select(it => it.Topic)], differences);
     }
+
+    private static Dictionary<string, string> VariablesOf(string path) => new() { ["HOME"] = "/srv/operator", ["PWD"] = Path.GetDirectoryName(path)! };
 
     // Beside the Compose file, because the list names files there.
     private static bool PassesCheck(string crux, string path, string list)
@@ -47,7 +47,8 @@ internal sealed record FileResult(string Name, List<(string Topic, string Text)>
         var start = new ProcessStartInfo(crux, arguments) { WorkingDirectory = Path.GetDirectoryName(path), RedirectStandardOutput = true };
         foreach (var name in start.Environment.Keys.Where(name => !name.StartsWith("DOTNET_", StringComparison.Ordinal)).ToList())
             start.Environment.Remove(name);
-        start.Environment["HOME"] = Variables["HOME"];
+        foreach (var (name, value) in VariablesOf(path))
+            start.Environment[name] = value;
         using var process = Process.Start(start)!;
         var output = process.StandardOutput.ReadToEnd();
         process.WaitForExit();

@@ -47,6 +47,7 @@ Bench[] benches =
     HealingContest.Bench,
     NetworkContest.Bench,
     IngressContest.Bench,
+    ComposeContest.Bench,
     ProgramsContest.Bench,
     HordesBench.Bench,
     Crux.Bench.Volumes.VolumesBench.Bench,

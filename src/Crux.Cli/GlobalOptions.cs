@@ -29,7 +29,7 @@ internal sealed class GlobalOptions
             Description = $"The operator key that signs changes and authenticates to --host; also {OperatorKeyVariable}. It never leaves this machine",
             HelpName = "FILE",
             Recursive = true,
-            DefaultValueFactory = _ => terminal.Variable(OperatorKeyVariable) is { Length: > 0 } path ? path : null,
+            DefaultValueFactory = _ => FindOperatorKey(terminal),
         };
         Host = new Option<string?>("--host")
         {
@@ -85,7 +85,15 @@ internal sealed class GlobalOptions
     public Option<TimeSpan> Timeout { get; }
 
     /// <summary>Whether an operator's key is named, by the option or by the environment. Validators ask this: they run before there are default values.</summary>
-    public bool NamesOperatorKey(CommandResult result) => result.GetResult(OperatorKey) is { Implicit: false } || _terminal.Variable(OperatorKeyVariable) is { Length: > 0 };
+    public bool NamesOperatorKey(CommandResult result) => result.GetResult(OperatorKey) is { Implicit: false } || FindOperatorKey(_terminal) is not null;
+
+    private static string? FindOperatorKey(Terminal terminal)
+    {
+        if (terminal.Variable(OperatorKeyVariable) is { Length: > 0 } named)
+            return named;
+        var usual = Path.Join(terminal.Variable("HOME"), Node.Security.OperatorKey.DefaultPath);
+        return Path.IsPathRooted(usual) && File.Exists(usual) ? usual : null;
+    }
 
     private static TimeSpan ReadTimeout(ArgumentResult result)
     {

@@ -28,6 +28,7 @@ var root = new RootCommand(
     """)
 {
     RunCommand.Create(),
+    InitCommand.Create(),
     JoinCommand.Create(),
     CheckCommand.Create(),
     UpCommand.Create(),

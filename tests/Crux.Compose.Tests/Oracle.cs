@@ -120,7 +120,7 @@ internal static class Oracle
         }
         if (key == "mode" && Regex.IsMatch(text, "^0[0-7]+$"))
             return $"{Convert.ToInt32(text, 8)}";
-        return key == "target" && path.Contains("/volumes/", StringComparison.Ordinal) ? Path.TrimEndingDirectorySeparator(text) : text;
+        return key is "target" or "source" && path.Contains("/volumes/", StringComparison.Ordinal) ? Path.TrimEndingDirectorySeparator(text) : text;
     }
 
     private static double UnitOf(string unit, bool isTime) => isTime

@@ -35,6 +35,16 @@ public sealed class NetworkRulesTests
     }
 
     [Fact]
+    public void With_all_ports_the_gateway_reaches_each_but_its_own_and_none_of_the_machine()
+    {
+        var open = Private.With(it => it.AllPorts = true);
+        Assert.Equal([80, 5432, null, null], ((int[])[0, 5432, NetworkLayout.GatewayPort, 70_000]).Select(port => PortMap.Reached(open, Assigned, port)));
+        Assert.Null(PortMap.Reached(Sleeper("b").With(it => it.AllPorts = true), Assigned, 22));
+        Assert.NotNull(SpecRules.FindProblem(Private.With(it => it.Hosts.Add(new HostSpec { Name = "a\nb" }))));
+        Assert.NotNull(SpecRules.FindProblem(Private.With(it => it.Ports[1].Address = "127.0.0.1 accept")));
+    }
+
+    [Fact]
     public void The_names_of_uses_replace_the_machines_and_no_text_of_a_spec_gets_into_a_rule()
     {
         var hosts = NetworkLayout.Hosts(Private, "box", "10.207.0.2", ["127.0.1.1\tbox.lan BOX", "10.0.0.9 DB # old", "10.0.0.8 nas"]);

@@ -40,6 +40,23 @@ public sealed class JobTests
     }
 
     [Fact]
+    public void With_rerun_on_change_what_comes_after_a_job_waits_for_its_new_version()
+    {
+        ApplyWith("exec \"/quit\"", count: 1);
+        _flock.RunUntil(() => _flock.Serving("web1") == 1);
+        ApplyWith("exec \"/crash\"", count: 2);
+        _flock.Run(60);
+        Assert.Equal((2, 1), (Record.Runs.Count, _flock.Serving("web1")));
+
+        ApplyWith("exec \"/quit\" \"mended\"", count: 2);
+        _flock.RunUntil(() => _flock.Serving("web1") == 2);
+        _flock.Run(60);
+        Assert.Equal((3, true), (Record.Runs.Count, Record.Succeeded));
+
+        void ApplyWith(string exec, int count) => _flock.Apply($"once job1 {{\n{exec}\nrerun on change\n}}\nrun web1 x{count} after job1");
+    }
+
+    [Fact]
     public void A_failed_job_holds_back_what_comes_after_it_and_runs_again_when_it_is_changed()
     {
         _flock.Apply("once job1 { exec \"/crash\" }\nrun web1 after job1");

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Crux.Cli.Files;
 using Crux.Cli.Placement;
 using Crux.Intent;
@@ -14,7 +15,22 @@ namespace Crux.Cli.Images;
 internal sealed class ListImages(PlacementClient client, ListFile file, string? keyPath)
 {
     private readonly Dictionary<(string Image, string? Arch), ListArtifact> _resolved = [];
+    private readonly ConcurrentDictionary<(string Image, string? Arch), Task<byte[]>> _configs = [];
     private List<ListArtifact>? _applied;
+
+    /// <summary>Asks the registries about several tags at once. <see cref="ResolveAsync"/> reports what fails.</summary>
+    public async Task LookUpAsync(IEnumerable<Service> services, CancellationToken cancellationToken)
+    {
+        const int MaxAtOnce = 8;
+        var tags = services.Select(KeyOf).Distinct().Where(key => key.Image[0] is not ('.' or '/') && !key.Image.Contains('@', StringComparison.Ordinal));
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxAtOnce, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(tags, options, async (key, stop) =>
+        {
+            using var silent = new ProgressLine(client.Run.Terminal with { IsWatched = false });
+            Task lookup = _configs[key] = new Skopeo(Skopeo.Scheme + key.Image, key.Arch, silent).ReadConfigAsync(stop);
+            await lookup.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        });
+    }
 
     public async Task<ListArtifact> ResolveAsync(Service service, CancellationToken cancellationToken)
     {
@@ -44,7 +60,8 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
             ?? (name[0] is '.' or '/' ? Path.Combine(Path.GetDirectoryName(file.Path) ?? "", name) : Skopeo.Scheme + name);
         if (LocalImage.IsReference(source))
         {
-            var artifact = ListFormat.ArtifactOf(LocalImage.Describe(await new Skopeo(source, arch, progress).ReadConfigAsync(cancellationToken), arch).Record);
+            var config = await (_configs.GetValueOrDefault((name, arch)) ?? new Skopeo(source, arch, progress).ReadConfigAsync(cancellationToken));
+            var artifact = ListFormat.ArtifactOf(LocalImage.Describe(config, arch).Record);
             // These need no proof: launchers verify each layer against the configuration.
             artifact.Layers.AddRange(_applied!.Find(it => it.Checksum == artifact.Checksum)?.Layers ?? []);
             if (keyPath is null || artifact.Layers.Count > 0)

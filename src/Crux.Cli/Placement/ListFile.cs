@@ -88,7 +88,9 @@ internal sealed record ListFile(string Path, string Name, string Text)
                 : "For a program that is installed on the nodes, give 'exec' an absolute path. A relative one is looked for in what was published."));
         }
         Demand(client.Run, [.. errors.OrderBy(error => error.Line)]);
-        foreach (var service in List.Services.Where(service => service.Program.Image is { Length: > 0 }))
+        var containers = List.Services.Where(service => service.Program.Image is { Length: > 0 }).ToList();
+        await images.LookUpAsync(containers, cancellationToken);
+        foreach (var service in containers)
             body.Artifacts.Add(await images.ResolveAsync(service, cancellationToken));
         return body.CalculateSize() <= MaxBodyBytes
             ? body

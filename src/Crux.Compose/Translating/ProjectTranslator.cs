@@ -38,6 +38,8 @@ internal sealed class ProjectTranslator(ComposeProject project, IProjectFiles fi
     {
         var root = project.Root;
         var services = root.Take("services")?.Fields ?? [];
+        if (services.Count == 0 && root.Fields!.Values.Any(value => (value["image"] ?? value["build"]) is not null))
+            throw new ComposeException(root.Place, "format 1", "Compose no longer reads this format either. Indent the services below a line 'services:'.");
         if (services.Count == 0)
             throw new ComposeException(root.Place, "no services", "The project has no service to run. Add one below 'services:', or turn a profile on.");
         if (services.Count > MaxServices)

@@ -16,9 +16,11 @@ internal static class JoinCommand
 
     private static readonly string Folder = Path.GetDirectoryName(NodeConfiguration.SystemPath)!;
 
+    /// <summary>While an image is built there is no systemd, and the network is not the node's.</summary>
+    public static bool IsBooted => Directory.Exists("/run/systemd/system");
+
     public static Command Create()
     {
-        var flags = new NodeFlags();
         var file = new Argument<string>("FLOCK-FILE") { Description = "From 'crux secret new', mode 0600." };
         var command = new Command(
             "join",
@@ -29,6 +31,14 @@ internal static class JoinCommand
         {
             file,
         };
+        SetAction(command, (parsed, flags) => Join(parsed.GetValue(file)!, flags));
+        return command;
+    }
+
+    /// <summary>Adds the options of a node, and prints what <paramref name="act"/> returns or why it failed.</summary>
+    public static void SetAction(Command command, Func<ParseResult, Dictionary<string, string?>, string> act)
+    {
+        var flags = new NodeFlags();
         flags.AddTo(command);
         foreach (var unused in command.Options.Where(option => option.Name is "--flock-file" or "--config").ToList())
             command.Options.Remove(unused);
@@ -36,7 +46,7 @@ internal static class JoinCommand
         {
             try
             {
-                await parsed.InvocationConfiguration.Output.WriteLineAsync(Join(parsed.GetValue(file)!, flags.Settings(parsed)));
+                await parsed.InvocationConfiguration.Output.WriteLineAsync(act(parsed, flags.Settings(parsed)));
                 return ExitCode.Ok;
             }
             catch (Exception problem) when (problem is NodeStartException or FlockFileException or IOException or UnauthorizedAccessException or Win32Exception or JsonException)
@@ -45,14 +55,20 @@ internal static class JoinCommand
                 return ExitCode.Refused;
             }
         });
-        return command;
     }
 
-    private static string Join(string path, Dictionary<string, string?> flags)
+    public static void DemandInstallation(string verb)
     {
         if (!Environment.IsPrivilegedProcess || !Directory.Exists(Folder))
-            throw new NodeStartException("'fulcrum join' needs root, and an installation from the Debian package or the tarball. Without them, use 'fulcrum run'.");
-        var previous = File.Exists(NodeConfiguration.SystemPath) ? File.ReadAllText(NodeConfiguration.SystemPath) : "{}";
+            throw new NodeStartException($"'fulcrum {verb}' needs root, and an installation from the Debian package or the tarball. Without them, use 'fulcrum run'.");
+    }
+
+    public static string ReadSettings() => File.Exists(NodeConfiguration.SystemPath) ? File.ReadAllText(NodeConfiguration.SystemPath) : "{}";
+
+    public static string Join(string path, Dictionary<string, string?> flags)
+    {
+        DemandInstallation("join");
+        var previous = ReadSettings();
         var settings = new JoinSettings(previous);
         var target = settings.Merge(flags, Path.Combine(Folder, Path.GetFileName(path)));
         // The stored file belongs to the daemon's user, so FlockFile refuses it to root.
@@ -61,8 +77,7 @@ internal static class JoinCommand
         Demand("chown", $"{User}:{User}", target);
         Store(settings.ToJson());
 
-        // While an image is built there is no systemd, and the network is not the node's.
-        var isBooted = Directory.Exists("/run/systemd/system");
+        var isBooted = IsBooted;
         var isRunning = isBooted && Run("systemctl", "--quiet", "is-active", "fulcrum") == 0;
         if (isBooted && !isRunning)
             Demand("setpriv", "--reuid", User, "--regid", User, "--init-groups", Environment.ProcessPath!, "check");

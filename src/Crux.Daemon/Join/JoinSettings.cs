@@ -14,6 +14,8 @@ internal sealed class JoinSettings(string json)
 
     public string FlockId => $"{Crux["Bloc"]}/{Crux["Flock"]}";
 
+    public bool HasFlock => (Crux["Flock"] ?? Crux["FlockFile"]) is not null;
+
     private JsonObject Crux => Section(_root, CruxNodeOptions.Section);
 
     /// <summary>Sets the flags and what is still missing, and returns where the flock file belongs.</summary>

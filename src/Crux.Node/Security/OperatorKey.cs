@@ -11,6 +11,9 @@ namespace Crux.Node.Security;
 /// <summary>The operator's own key, P-256: signs what changes trust or intent. It stays with the operator and never goes to a node.</summary>
 public sealed class OperatorKey : IDisposable
 {
+    /// <summary>Below a user's home: the key that <c>fulcrum init</c> writes, and that <c>crux</c> uses if none is named.</summary>
+    public const string DefaultPath = ".config/crux/default.operator";
+
     private readonly ECDsa _key;
 
     private P256NodeSigner? _signer;

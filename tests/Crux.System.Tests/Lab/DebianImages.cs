@@ -41,6 +41,14 @@ internal static partial class DebianImages
         return new(folder, $$"""{"User":"app","Cmd":["/start"],"StopSignal":"SIGINT","Env":["PATH={{root}}/bin:/bin"]}""", [files]);
     }
 
+    /// <summary>It serves <c>/www</c> on port 8000, with CGI, and has psql, redis-cli and redis-server.</summary>
+    public static TestImage Application(string folder, params string[] files)
+    {
+        var psql = Directory.GetDirectories("/usr/lib/postgresql").Order(StringComparer.Ordinal).Select(it => $"{it}/bin/psql").Last(File.Exists);
+        var run = $$"""{"Cmd":["/bin/sh","-c","trap exit TERM; httpd -f -p 8000 -h /www & wait"],"Env":["PATH={{Path.GetDirectoryName(psql)}}:/usr/bin:/bin"]}""";
+        return new(folder, run, [[.. WithLibraries(psql, "/usr/bin/redis-cli", "/usr/bin/redis-server")], files]);
+    }
+
     private static string Entry(string path) => $"{path[1..]} < {path}";
 
     private static IEnumerable<string> WithLibraries(params string[] programs)

@@ -46,4 +46,26 @@ dpkg --purge crux
 
 tar -xf "$packages"/*.tar.gz
 crux-*/install
+
+# A flock of one. The stub stands in for systemd, and starts the node as its unit does.
+mkdir -p /run/systemd/system /run/home
+install /dev/stdin /run/stub/systemctl <<'STUB'
+#!/bin/sh
+case "$*" in
+*is-active*) [ -e /run/node.pid ] ;;
+restart*) [ -e /run/node.pid ] || { env --chdir /etc/crux setpriv --reuid crux --regid crux --init-groups fulcrum run >/run/node.log 2>&1 & echo $! >/run/node.pid; } ;;
+esac
+STUB
+(
+    export HOME=/run/home PATH=/run/stub:$PATH
+    install -d -o crux -g crux /run/crux /var/lib/crux
+    fulcrum init --address 127.0.0.1 --range 127.0.0.1/32 | grep 'fulcrum join main.flock'
+    [ "$(stat -c %a ~/.config/crux/default.operator)" = 600 ]
+    crux manifest set shop copies=1
+    fulcrum init
+    if fulcrum init other 2>error; then exit 1; fi
+    grep 'a node already' error
+)
+kill "$(cat /run/node.pid)"
+rm -r /run/systemd/system /etc/crux/appsettings.json
 fulcrum join other.flock | grep hall1/other

@@ -33,7 +33,8 @@ internal sealed class OperatorShell(RunningFlock flock, FulcrumHost node, string
         var shell = Start(script);
         var code = await shell.WaitForExitAsync(2 * RunningFlock.Limit, Cancel);
         TestContext.Current.TestOutputHelper?.WriteLine($"$ {script}\n{shell.Out}");
-        Assert.True(code == expected, $"Exit code {code}.\n{string.Join('\n', flock.Nodes.Select(it => it.Process.Story))}");
+        if (code != expected)
+            Assert.Fail($"Exit code {code}.\n{string.Join('\n', flock.Nodes.Select(it => it.Process.Story))}");
         return shell.Out;
     }
 
