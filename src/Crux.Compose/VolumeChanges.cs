@@ -21,6 +21,13 @@ public static class VolumeChanges
         }
     }
 
+    /// <summary>Those of an image's <c>VOLUME</c> paths at which the program has nothing that was chosen for it.</summary>
+    public static IEnumerable<string> FindUnkept(ProgramSettings program, IEnumerable<string> declared)
+    {
+        var chosen = PathsOf(program).Concat(program.Container.Tmpfs.Select(tmpfs => tmpfs.Path)).Where(path => path.Length > 0).ToList();
+        return declared.Where(path => !chosen.Exists(outer => $"{path}/".StartsWith($"{outer}/", StringComparison.Ordinal))).Select(MessageLog.Printable);
+    }
+
     private static IEnumerable<(string Service, (string Owner, string Name) Id, string Path)> VolumesOf(Service service) =>
         service.Program.AllVolumes.Select(volume => (service.Name, (service.Program.Beside ?? service.Name, volume.Name), volume.Path));
 

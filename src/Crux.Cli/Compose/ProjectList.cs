@@ -47,5 +47,13 @@ internal sealed class ProjectList
     private ListFile FileOf(Translation translation) => new(_options.Files[0], translation.Name, translation.Text)
     {
         Refuse = errors => ProjectReport.Demand(_run, translation, "list", errors.Select(error => (error.Line, $"{error.Message} {error.Suggestion}"))),
+        CheckImageVolumes = WarnOfImageVolumes,
     };
+
+    // Compose gives each such path an anonymous volume, and Crux gives it none.
+    private void WarnOfImageVolumes(Khan.Model.Service service, IEnumerable<string> declared)
+    {
+        foreach (var path in service.Program.IsJob ? [] : VolumeChanges.FindUnkept(service.Program, declared))
+            _run.Warn($"The image of {service.Name} keeps data in {path}, which is discarded at each start. To keep it, add that path to 'volumes'.");
+    }
 }

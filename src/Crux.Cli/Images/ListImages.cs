@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
 using Crux.Cli.Files;
 using Crux.Cli.Placement;
 using Crux.Intent;
@@ -31,6 +32,13 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
             await lookup.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         });
     }
+
+    /// <summary>The paths that a resolved image of a registry declares with <c>VOLUME</c>; none for other images.</summary>
+    public IEnumerable<string> DeclaredVolumesOf(Service service) =>
+        _configs.GetValueOrDefault(KeyOf(service)) is { IsCompletedSuccessfully: true } config
+        && JsonNode.Parse(config.Result)?["config"] is JsonObject run && run["Volumes"] is JsonObject volumes
+            ? volumes.Select(volume => volume.Key)
+            : [];
 
     public async Task<ListArtifact> ResolveAsync(Service service, CancellationToken cancellationToken)
     {

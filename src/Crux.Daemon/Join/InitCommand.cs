@@ -76,7 +76,7 @@ internal static class InitCommand
                 return answer.Output;
             if (watch.Elapsed > ReadyLimit)
                 throw new NodeStartException($"The node runs, but 'crux {string.Join(' ', arguments)}' fails. See 'crux doctor', then run 'fulcrum init' again.\n{answer.Output}");
-            Thread.Sleep(LookPeriod);
+            Task.Delay(LookPeriod, TimeProvider.System).Wait();
         }
     }
 

@@ -30,7 +30,7 @@ internal static partial class DebianImages
         var root = Directory.GetDirectories("/usr/lib/postgresql").Order(StringComparer.Ordinal).Last(it => File.Exists($"{it}/bin/initdb"));
         const string Script = """
             #!/bin/sh -e
-            cd /crux/work; echo pear >password
+            cd "${DATA:-/crux/work}"; echo pear >password
             [ -d db ] || { initdb -N -U postgres --pwfile password -A trust --no-locale db; echo 'host all all all scram-sha-256' >>db/pg_hba.conf; }
             exec postgres -D db -c listen_addresses='*' -c unix_socket_directories=
             """;
@@ -45,7 +45,7 @@ internal static partial class DebianImages
     public static TestImage Application(string folder, params string[] files)
     {
         var psql = Directory.GetDirectories("/usr/lib/postgresql").Order(StringComparer.Ordinal).Select(it => $"{it}/bin/psql").Last(File.Exists);
-        var run = $$"""{"Cmd":["/bin/sh","-c","trap exit TERM; httpd -f -p 8000 -h /www & wait"],"Env":["PATH={{Path.GetDirectoryName(psql)}}:/usr/bin:/bin"]}""";
+        var run = $$$"""{"Volumes":{"/seed":{}},"Cmd":["/bin/sh","-c","trap exit TERM; httpd -f -p 8000 -h /www & wait"],"Env":["PATH={{{Path.GetDirectoryName(psql)}}}:/usr/bin:/bin"]}""";
         return new(folder, run, [[.. WithLibraries(psql, "/usr/bin/redis-cli", "/usr/bin/redis-server")], files]);
     }
 

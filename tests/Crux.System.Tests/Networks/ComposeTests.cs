@@ -40,6 +40,8 @@ public sealed class ComposeTests
             networks: [back]
           db:
             image: {{{Registry}}}/postgres:1
+            environment: [DATA=/data]
+            volumes: ["./pgdata:/data"]
             healthcheck: {test: [CMD, psql, -h, 127.0.0.1, -U, postgres, -c, select 1], interval: 2s}
           cache:
             image: {{{Registry}}}/shop:1
@@ -89,7 +91,9 @@ public sealed class ComposeTests
         await flock.UntilAsync(["lists"], _ => true);
 
         Assert.Contains("+ env DATABASE_URL", await shell.RunAsync("crux plan compose.yaml"));
-        await shell.RunAsync("crux apply compose.yaml --wait");
+        var applied = await shell.RunAsync("crux apply compose.yaml --wait");
+        Assert.Contains("The image of shop-web keeps data in /seed", applied);
+        Assert.DoesNotContain("The image of shop-cache", applied);
         await RunAsComposeWouldAsync(shell);
 
         Assert.Contains("is unchanged", await shell.RunAsync("crux apply compose.yaml"));
