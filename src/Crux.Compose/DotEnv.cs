@@ -9,7 +9,7 @@ public static class DotEnv
     public static (IReadOnlyList<(string Key, string Value, int Line)> Values, IReadOnlyList<Message> Messages) Read(string text)
     {
         var log = new MessageLog();
-        var entries = new EnvReader(text, "", _ => null, log, new Budget()) { HasAnyKeys = true }.Read();
+        var entries = new EnvReader(text, "", _ => null, log, new Budget()) { IsSettings = true }.Read();
         return ([.. entries.Select(entry => (entry.Key, entry.Value.Text!, entry.Value.Place.Line))], log.All);
     }
 }

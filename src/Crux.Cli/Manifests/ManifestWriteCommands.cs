@@ -38,20 +38,22 @@ internal static class ManifestWriteCommands
 
     public static Command CreateImport(Terminal terminal, GlobalOptions options)
     {
-        var file = UnsetVariable.Refuse(new Argument<string>("FILE") { Description = "A JSON, YAML or .env file, s3://BUCKET/KEY, or - for standard input" });
-        var format = new Option<string?>("--format") { Description = "Default: by the file's name" }.AcceptOnlyFromAmong(SettingsFile.Formats);
+        var file = UnsetVariable.Refuse(new Argument<string>("FILE") { Description = "A JSON, YAML, .env, TOML, INI or .properties file, s3://BUCKET/KEY, or - for standard input" });
+        var format = new Option<string?>("--format") { Description = "Default: by the file's name" }.AcceptOnlyFromAmong(SettingsFile.ImportFormats);
+        var document = new Option<int?>("--document") { Description = "Which of several YAML documents, from 1", HelpName = "N" };
         var endpoint = UnsetVariable.Refuse(new Option<string?>("--endpoint") { Description = "The S3 server; also AWS_ENDPOINT_URL. Default: Amazon's", HelpName = "URL" });
         var replace = new Option<bool>("--replace") { Description = "Remove the values that the file does not have. Secrets stay" };
         var dryRun = new Option<bool>("--dry-run") { Description = "Show what would change, and change nothing" };
         return new TaughtCommand("import", "Sets all values of a file in one new version, or none.")
         {
             Arguments = { file },
-            Options = { format, endpoint, replace, dryRun, options.AllowStop },
+            Options = { format, document, endpoint, replace, dryRun, options.AllowStop },
             Examples = [("crux manifest import shop4 prod.yaml --dry-run", "see the changes first"), ("crux manifest import shop4 s3://config/shop.env --replace", "exactly these values")],
         }.Signing(options).ForApp(
             terminal,
             options,
-            (run, stop) => ReadFileAsync(run, run.Parsed.GetValue(file)!, run.Parsed.GetValue(format), run.Parsed.GetValue(endpoint), stop),
+            (run, stop) => ReadFileAsync(
+                run, run.Parsed.GetValue(file)!, run.Parsed.GetValue(format), run.Parsed.GetValue(document), run.Parsed.GetValue(endpoint), stop),
             (client, settings) => client.ChangeAsync(
                 body =>
                 {
@@ -103,17 +105,23 @@ internal static class ManifestWriteCommands
             : settings;
     }
 
-    private static async Task<List<Setting>> ReadFileAsync(CommandRun run, string path, string? format, string? endpoint, CancellationToken cancellationToken)
+    private static async Task<List<Setting>> ReadFileAsync(
+        CommandRun run, string path, string? format, int? document, string? endpoint, CancellationToken cancellationToken)
     {
         var name = TextInput.NameOf(path);
-        format ??= SettingsFile.FormatOf(path) ?? throw new Failure(ExitCode.Usage, $"{name} has no known extension. Add --format json, yaml or env.");
+        format ??= SettingsFile.FormatOf(path) ?? throw new Failure(ExitCode.Usage, $"{name} has no known extension. Add --format json, yaml, env, toml, ini or properties.");
+        if (document is not null && format != "yaml")
+            throw new Failure(ExitCode.Usage, "--document is only for YAML.");
         var text = await (path.StartsWith(S3Input.Scheme, StringComparison.OrdinalIgnoreCase)
             ? S3Input.ReadAsync(run, path, endpoint, SettingsFile.MaxBytes, cancellationToken)
             : TextInput.ReadAsync(run.Terminal, path, SettingsFile.MaxBytes, cancellationToken));
         try
         {
+            var warnings = new List<string>();
+            var settings = string.IsNullOrWhiteSpace(text) ? [] : SettingsFile.Read(text, format, warnings, document);
+            warnings.ForEach(warning => run.Warn($"{name}, {warning}"));
             // An empty file is more likely a failed step of a script than a wish to remove everything.
-            return !string.IsNullOrWhiteSpace(text) && SettingsFile.Read(text, format) is { Count: > 0 } settings
+            return settings.Count > 0
                 ? settings
                 : throw new Failure(ExitCode.Refused, $"{name} has no values. Nothing was imported.");
         }

@@ -56,7 +56,7 @@ public sealed class ManifestCommandTests
         await crux.RunAsync("manifest get shop4", "has no manifest", ExitCode.No);
         await Task.WhenAll(crux.RunAsync("manifest set shop4 copies=3"), crux.RunAsync("manifest set shop4 url=a=b"));
         await crux.RunAsync("manifest set shop4 COPIES=3", "unchanged");
-        await crux.RunAsync("manifest import shop4 - --format env", "line 3: the key 'a' is already on line 1", ExitCode.Refused, "a=1\ncopies=9\na=2");
+        await crux.RunAsync("manifest import shop4 - --format env", "line 3: write KEY=VALUE", ExitCode.Refused, "a=1\ncopies=9\nb 2");
         await crux.RunAsync("manifest import shop4 - --format yaml --dry-run", "~ copies = 007 (was 3)", input: "copies: 007");
         await crux.RunAsync("manifest import shop4 - --format yaml --replace", "- url\nThe manifest of shop4 is now at version 3", input: "copies: 007");
         await crux.RunAsync("manifest get shop4 url --at 2", "a=b\n");

@@ -7,14 +7,14 @@ using Crux.Store.Manifests;
 namespace Crux.Cli.Manifests.Formats;
 
 /// <summary>Settings in JSON, with comments and trailing commas.</summary>
-internal sealed class JsonSettings(byte[] bytes)
+internal sealed class JsonSettings(byte[] bytes, List<string> warnings)
 {
     private static readonly JsonSerializerOptions Readable = new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     private readonly List<Setting> _settings = [];
     private (int Offset, long Line) _position = (0, 1);
 
-    public static List<Setting> Read(string text) => new JsonSettings(Encoding.UTF8.GetBytes(text)).ReadAll();
+    public static List<Setting> Read(string text, List<string> warnings) => new JsonSettings(Encoding.UTF8.GetBytes(text), warnings).ReadAll();
 
     public static string Write(IEnumerable<KeyValuePair<string, string>> values) =>
         new JsonObject(values.Select(pair => KeyValuePair.Create<string, JsonNode?>(pair.Key, pair.Value))).ToJsonString(Readable) + "\n";
@@ -50,8 +50,7 @@ internal sealed class JsonSettings(byte[] bytes)
             var key = prefix + (isNamed ? reader.GetString() : $"{lines.Count}");
             if (ManifestRules.FindProblem(key, "") is { } problem)
                 throw new SettingsException(line, problem);
-            if (!lines.TryAdd(key, line))
-                throw SettingsException.Duplicate(key, line, lines[key]);
+            _settings.Supersede(lines, key, line, warnings);
             if (isNamed)
                 reader.Read();
             if (reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray)
@@ -59,6 +58,9 @@ internal sealed class JsonSettings(byte[] bytes)
             else
                 _settings.AddChecked(new(key, reader.TokenType is JsonTokenType.String or JsonTokenType.Null ? reader.GetString() ?? "" : Encoding.UTF8.GetString(reader.ValueSpan), line));
         }
+        // As in .NET's configuration, an empty array or object still has its key.
+        if (lines.Count == 0 && prefix.Length > 0)
+            _settings.AddChecked(new(prefix[..^1], "", LineOf(reader)));
     }
 
     private long LineOf(in Utf8JsonReader reader)

@@ -4,7 +4,5 @@ namespace Crux.Cli.Manifests.Formats;
 /// <param name="problem">A clause without a full stop.</param>
 internal sealed class SettingsException(long line, string problem) : Exception($"line {line}: {problem.TrimEnd('.')}")
 {
-    public static SettingsException Duplicate(string key, long line, long first) => new(line, $"the key '{key}' is already on line {first}; keep one of them");
-
     public SettingsException WithHint(string hint) => new(line, $"{problem.TrimEnd('.')}. {hint}");
 }

@@ -2,7 +2,7 @@ using Crux.Store.Manifests;
 
 namespace Crux.Cli.Manifests.Formats;
 
-/// <summary>Reads and writes settings as JSON, YAML or <c>.env</c>. Every value is text, and nested keys are joined with colons.</summary>
+/// <summary>Reads and writes files of settings. Every value is text, and nested keys are joined with colons.</summary>
 internal static class SettingsFile
 {
     public const int MaxBytes = 1 << 20;
@@ -11,29 +11,48 @@ internal static class SettingsFile
 
     public static readonly string[] Formats = ["json", "yaml", "env"];
 
-    /// <summary>The format that a file's name implies; null if it implies none.</summary>
-    public static string? FormatOf(string path) => Path.GetExtension(path).ToLowerInvariant() switch
-    {
-        ".json" or ".jsonc" => "json",
-        ".yaml" or ".yml" => "yaml",
-        ".env" => "env",
-        _ => Path.GetFileName(path).StartsWith(".env.", StringComparison.OrdinalIgnoreCase) ? "env" : null,
-    };
+    /// <summary>Those and the ones that are only read.</summary>
+    public static readonly string[] ImportFormats = [.. Formats, "toml", "ini", "properties"];
 
-    /// <exception cref="SettingsException">The text is malformed, repeats a key or is over a limit.</exception>
-    public static List<Setting> Read(string text, string format)
+    /// <summary>The format that a file's name implies; null if it implies none. In <c>database.yml.example</c> the last known part counts.</summary>
+    public static string? FormatOf(string path)
+    {
+        var parts = Path.GetFileName(path).ToLowerInvariant().Split('.');
+        return parts.Skip(parts is ["env", _, ..] ? 0 : 1).Select(part => part switch { "jsonc" => "json", "yml" => "yaml", _ => part })
+            .LastOrDefault(ImportFormats.Contains);
+    }
+
+    /// <param name="warnings">Gets a sentence for each repeated key and each unset variable.</param>
+    /// <param name="document">Which of several YAML documents to read, from 1.</param>
+    /// <exception cref="SettingsException">The text is malformed or is over a limit.</exception>
+    public static List<Setting> Read(string text, string format, List<string>? warnings = null, int? document = null)
     {
         text = text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
-        var settings = Parse(text, format);
-        var lines = new Dictionary<string, long>(ManifestRules.KeyComparer);
-        foreach (var (key, value, line) in settings)
+        var settings = new OrderedDictionary<string, Setting>(ManifestRules.KeyComparer);
+        foreach (var setting in Parse(text, format, warnings ??= [], document))
         {
-            if (ManifestRules.FindProblem(key, value) is { } problem)
-                throw new SettingsException(line, problem);
-            if (!lines.TryAdd(key, line))
-                throw SettingsException.Duplicate(key, line, lines[key]);
+            if (ManifestRules.FindProblem(setting.Key, setting.Value) is { } problem)
+                throw new SettingsException(setting.Line, problem);
+            if (settings.TryGetValue(setting.Key, out var earlier))
+                warnings.Add(Repeated(setting.Key, setting.Line, earlier.Line));
+            settings[setting.Key] = setting;
         }
-        return settings;
+        return [.. settings.Values];
+    }
+
+    /// <summary>Notes the line of a key in a map. If the map has that key already, it removes all of the earlier value, and warns.</summary>
+    /// <param name="lines">The keys of the map so far.</param>
+    public static void Supersede(this List<Setting> settings, Dictionary<string, long> lines, string key, long line, List<string> warnings)
+    {
+        if (lines.TryGetValue(key, out var first))
+        {
+            warnings.Add(Repeated(key, line, first));
+            var below = $"{ManifestRules.PathOf(key)}:";
+            settings.RemoveAll(it => $"{ManifestRules.PathOf(it.Key)}:".StartsWith(below, StringComparison.OrdinalIgnoreCase));
+        }
+        if (warnings.Count > ManifestRules.MaxValues)
+            throw new SettingsException(line, $"more than {ManifestRules.MaxValues} keys are repeated; keep one of each");
+        lines[key] = line;
     }
 
     public static string Write(IEnumerable<KeyValuePair<string, string>> values, string format) =>
@@ -49,11 +68,21 @@ internal static class SettingsFile
         settings.Add(setting);
     }
 
-    private static List<Setting> Parse(string text, string format)
+    private static string Repeated(string key, long line, long first) => $"line {line}: The key '{key}' is also on line {first}. The later value counts.";
+
+    private static List<Setting> Parse(string text, string format, List<string> warnings, int? document)
     {
         try
         {
-            return format switch { "json" => JsonSettings.Read(text), "yaml" => YamlSettings.Read(text), _ => EnvSettings.Read(text) };
+            return format switch
+            {
+                "json" => JsonSettings.Read(text, warnings),
+                "yaml" => YamlSettings.Read(text, warnings, document),
+                "toml" => TomlSettings.Read(text),
+                "ini" => IniSettings.Read(text),
+                "properties" => PropertiesSettings.Read(text),
+                _ => EnvSettings.Read(text, warnings),
+            };
         }
         catch (SettingsException problem) when (text.AsSpan().IndexOfAny('\u00A0', '\u200B') is >= 0 and var at)
         {

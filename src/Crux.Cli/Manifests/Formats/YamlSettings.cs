@@ -6,7 +6,7 @@ using YamlDotNet.RepresentationModel;
 namespace Crux.Cli.Manifests.Formats;
 
 /// <summary>Settings in YAML, with anchors and merge keys. It reads the parser's events, so that no scalar is taken for a number or a boolean.</summary>
-internal sealed class YamlSettings(Parser parser)
+internal sealed class YamlSettings(Parser parser, List<string> warnings)
 {
     /// <summary>A file whose aliases stand for more values than this in all is refused.</summary>
     private const int MaxAliased = 16 * ManifestRules.MaxValues;
@@ -16,7 +16,9 @@ internal sealed class YamlSettings(Parser parser)
 
     private long Line => parser.Current?.Start.Line ?? 1;
 
-    public static List<Setting> Read(string text) => new YamlSettings(new Parser(new StringReader(text))).ReadAll();
+    /// <param name="document">Which one to read, from 1; null if there must be only one.</param>
+    public static List<Setting> Read(string text, List<string> warnings, int? document) =>
+        new YamlSettings(new Parser(new StringReader(text)), warnings).ReadAll(document);
 
     public static string Write(IEnumerable<KeyValuePair<string, string>> values)
     {
@@ -29,23 +31,28 @@ internal sealed class YamlSettings(Parser parser)
         return text.ToString().TrimEnd('\n', '.') + "\n";
     }
 
+    private static bool IsNull(Scalar scalar) => scalar is { Style: ScalarStyle.Plain, Tag.IsEmpty: true, Value: "~" or "null" or "Null" or "NULL" };
+
     private static Setting Under(string name, Setting setting) => setting with { Key = setting.Key.Length == 0 ? name : $"{name}:{setting.Key}" };
 
-    private List<Setting> ReadAll()
+    private List<Setting> ReadAll(int? document)
     {
         try
         {
             List<Setting>? settings = null;
+            var count = 0;
             for (parser.Consume<StreamStart>(); parser.TryConsume<DocumentStart>(out _); parser.Consume<DocumentEnd>())
             {
                 if (parser.Accept<Scalar>(out var empty) && empty.Value.Length == 0)
                     parser.MoveNext();
-                else if (settings is not null)
-                    throw new SettingsException(Line, "a second document starts here; import one at a time");
+                else if (++count > 1 && document is null)
+                    throw new SettingsException(Line, "a second document starts here; choose one with --document 1 or --document 2");
+                else if (count != (document ?? 1))
+                    parser.SkipThisAndNestedEvents();
                 else
                     settings = parser.Accept<MappingStart>(out _) ? ReadNode(0) : throw new SettingsException(Line, "the file must hold keys and values, such as 'copies: 3'");
             }
-            return settings ?? [];
+            return settings ?? (document is null ? [] : throw new SettingsException(Line, $"there is no document {document}; the file has {count}"));
         }
         catch (YamlException problem)
         {
@@ -71,9 +78,12 @@ internal sealed class YamlSettings(Parser parser)
         var node = parser.Consume<NodeEvent>();
         if (!node.Tag.IsEmpty && !node.Tag.Value.StartsWith("tag:yaml.org,", StringComparison.Ordinal))
             throw new SettingsException(line, "tags are not supported; put a value that starts with ! in quotes");
-        List<Setting> settings = node is Scalar scalar ? [new("", scalar.Value, line)] : node is MappingStart ? ReadMapping(depth) : [];
+        List<Setting> settings = node is Scalar scalar ? [new("", IsNull(scalar) ? "" : scalar.Value, line)] : node is MappingStart ? ReadMapping(depth) : [];
         for (var index = 0; node is SequenceStart && !parser.TryConsume<SequenceEnd>(out _); index++)
             ReadNode(depth + 1).ForEach(it => settings.AddChecked(Under($"{index}", it)));
+        // As in .NET's configuration, an empty list or map still has its key.
+        if (settings.Count == 0 && depth > 0)
+            settings.Add(new("", "", line));
         if (!node.Anchor.IsEmpty)
             _anchors[node.Anchor] = settings;
         return settings;
@@ -87,16 +97,16 @@ internal sealed class YamlSettings(Parser parser)
             var line = Line;
             if (!parser.TryConsume<Scalar>(out var key) || key.Value.Length == 0)
                 throw new SettingsException(line, "a key must be text; put a value that starts with { in quotes");
-            if (!lines.TryAdd(key.Value, line))
-                throw SettingsException.Duplicate(key.Value, line, lines[key.Value]);
             if (key is not { Value: "<<", Style: ScalarStyle.Plain })
             {
+                settings.Supersede(lines, key.Value, line, warnings);
                 ReadNode(depth + 1).ForEach(it => settings.AddChecked(Under(key.Value, it)));
                 continue;
             }
             var isList = parser.TryConsume<SequenceStart>(out _);
-            while (isList ? !parser.TryConsume<SequenceEnd>(out _) : merged.Count == 0)
-                merged.Add(ReadNode(depth + 1));
+            var before = merged.Count;
+            while (isList ? !parser.TryConsume<SequenceEnd>(out _) : merged.Count == before)
+                merged.Add(ReadNode(depth + 1).FindAll(it => it is not { Key: "", Value: "" }));
         }
         // A merge adds only the top-level keys that neither this mapping nor an earlier merge has.
         foreach (var group in merged.SelectMany(source => source.GroupBy(it => it.Key.Split(':')[0])).Where(group => lines.TryAdd(group.Key, 0)))
