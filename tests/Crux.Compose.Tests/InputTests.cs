@@ -37,6 +37,7 @@ public sealed class InputTests
 
     [Theory]
     [InlineData("utf-8", "\r\n", "")]
+    [InlineData("utf-8", "\r", "")]
     [InlineData("utf-16", "\r\n", "")]
     [InlineData("utf-8", "\n", "  ")]
     public void A_byte_order_mark_line_ends_and_spacing_change_nothing(string name, string lineEnd, string space)

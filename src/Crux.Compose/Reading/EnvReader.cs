@@ -10,7 +10,8 @@ internal sealed class EnvReader(string text, string file, Func<string, Node?> ou
 
     private static readonly Regex WithoutEscapes = new(@"\G'[^']*'(?=[ \t]*(#.*)?(\n|\z))");
 
-    private readonly string _text = text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal);
+    private readonly string _text = text.TrimStart('\uFEFF')
+        .Replace(text.Contains('\n', StringComparison.Ordinal) ? "\r\n" : "\r", "\n", StringComparison.Ordinal);
     private readonly Dictionary<string, Node> _own = [];
     private int _at, _line = 1;
 

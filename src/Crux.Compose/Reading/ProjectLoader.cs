@@ -68,8 +68,9 @@ internal sealed class ProjectLoader
             _options.ProjectName, scope.Find(NameVariable)?.Text,
             written is null ? null : Interpolator.FillAll(written, scope.Find, _log, _budget).Text, Path.GetFileName(scope.Folder),
         ];
-        return choices.Select(choice => Normal(choice ?? "")).FirstOrDefault(name => name.Length > 0)
-            ?? throw new ComposeException(_start, "name", "The folder's name can't be the project's. Add a line 'name: shop', or use --project-name.");
+        return Normal(choices.FirstOrDefault(choice => !string.IsNullOrEmpty(choice)) ?? "") is { Length: > 0 } name
+            ? name
+            : throw new ComposeException(_start, "name", "A project's name needs letters of a-z, or digits. Write 'name: shop', or use --project-name.");
     }
 
     private void KeepEnabled(Node root, IReadOnlyList<string> enabled)

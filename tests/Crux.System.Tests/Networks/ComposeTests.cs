@@ -108,6 +108,17 @@ public sealed class ComposeTests
         await shell.UntilAsync("sed 's/== node1/== node3/' compose.yaml >other.yaml && crux plan other.yaml");
         await UpdateUnderLoadAsync(flock, shell);
         await shell.RunAsync("crux delete compose.yaml --wait");
+        await BuildAsync(flock, shell);
+    }
+
+    // The stub stands in for podman, and saves an image that exists already.
+    private static async Task BuildAsync(RunningFlock flock, OperatorShell shell)
+    {
+        flock.Write("built.yaml", "name: built\nservices: {app: {build: {context: ., target: prod}}}");
+        flock.Write("podman", "#!/bin/sh\necho \"stub $*\"\n[ $1 = build ] || skopeo copy -q oci:$LAB/shop-1 docker-archive:$3\n");
+
+        Assert.Contains("--tag=localhost/built-app --target=prod", await shell.RunAsync("PATH=$LAB:$PATH; crux apply built.yaml --wait"));
+        Assert.Equal("1\n", await shell.RunAsync("crux exec built-app -- busybox cat /version"));
     }
 
     private static async Task PushImagesAsync(RunningFlock flock, OperatorShell shell)
