@@ -42,13 +42,13 @@ internal static class ComposeContest
             // crun refuses a machine with both versions of cgroups. The lab's host has its own mounts.
             var id = (await ShellAsync($"umount /sys/fs/cgroup/unified || true; {Podman} pull -q oci:image")).Trim();
             // Another list keeps the image in the flock, as podman's store keeps it.
-            await crux.CruxAsync(["apply", file, "-p", "keeper", "--wait"], cancellationToken);
+            await CruxAsync("apply -p keeper");
             var run = $"{Podman} run -d --pull never --network bridge --ulimit nofile=1024 --ulimit nproc=1024";
             var times = new List<(double Ours, double Theirs)>();
             for (var round = 0; round <= ProgramsContest.Rounds; round++)
             {
-                var ours = await TimeAsync(() => crux.CruxAsync(["apply", file, "--wait"], cancellationToken));
-                await crux.CruxAsync(["delete", file, "--wait"], cancellationToken);
+                var ours = await TimeAsync(() => CruxAsync("apply"));
+                await CruxAsync("delete");
                 times.Add((ours, await TimeAsync(() => ShellAsync(string.Join("; ", Services.Select(name => $"{run} --name {name} {id}"))))));
                 await ShellAsync($"{Podman} rm -f -t 1 {string.Join(' ', Services)}");
             }
@@ -60,6 +60,10 @@ internal static class ComposeContest
             PlacementContest.Kill(lab.Hosts);
             await crux.CleanAsync();
         }
+
+        // On the first node, whose loopback has the registry.
+        Task<string> CruxAsync(string command) =>
+            ShellAsync($"exec {Programs.CruxCli} --socket {flock.Nodes[0].Socket} --operator-key lab.operator {command} compose.yaml --wait");
 
         Task<string> ShellAsync(string script) => ProgramsContest.ShellAsync(lab, 0, script, cancellationToken);
     }
