@@ -50,11 +50,11 @@ TEXT
     apt-get install -y --no-install-recommends "$@" || { apt-get update -q && apt-get install -y --no-install-recommends "$@"; }
 )
 
-# Sets CRUX_TEST_COMPOSE to a Docker Compose 2 or later, from this machine or else from conda-forge. Debian 12 has only version 1.
+# Sets CRUX_TEST_COMPOSE to a Docker Compose 2 or later, from this machine or else from conda-forge. Debian 12 has only version 1. conda-forge's says "dev".
 find_compose() {
     local path own=$PWD/artifacts/docker-compose
     for path in "${CRUX_TEST_COMPOSE:-}" "$own/bin/docker-compose" "$(command -v docker-compose)" /usr/libexec/docker/cli-plugins/docker-compose; do
-        if [ -x "$path" ] && [[ $("$path" version --short 2>/dev/null) =~ ^v?[2-9]\. ]]; then
+        if [ -x "$path" ] && [[ $("$path" version --short 2>/dev/null) =~ ^(v?[2-9]\.|dev$) ]]; then
             export CRUX_TEST_COMPOSE=$path
             return
         fi
