@@ -98,6 +98,13 @@ groups:
         annotations:
           summary: "A process of {{ $labels.crux_service }}.{{ $labels.crux_index }} was killed for lack of memory."
           description: "See 'crux why {{ $labels.crux_service }}'."
+      - alert: CruxBackupBehind
+        expr: crux_backup_behind > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup of {{ $labels.crux_subject }} is late or has failed."
+          description: "See 'crux backup status'."
       - alert: CruxCallsDenied
         expr: sum by (job, crux_service) (rate(crux_trust_calls_total{crux_outcome=~"denied|refused"}[5m])) > 0
         for: 10m

@@ -15,7 +15,7 @@ internal static partial class CommandGroups
         ("Set up and secure a flock", ["secret", "flock", "node", "operator", "horde", "trust", "key", "audit"]),
         ("Inspect and troubleshoot a flock", ["status", "doctor", "members", "leader", "boot", "watch", "log"]),
         ("Monitor", ["dashboard", "top", "events", "calls", "bundle"]),
-        ("Store data", ["manifest", "volume", "info", "files", "s3"]),
+        ("Store data", ["manifest", "volume", "backup", "info", "files", "s3"]),
         ("Tools", ["sim", "completion"]),
     ];
 

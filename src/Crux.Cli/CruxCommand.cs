@@ -86,6 +86,7 @@ internal static class CruxCommand
             Placement.JobCommands.CreateJobs(terminal, options),
             Placement.JobCommands.CreateJob(terminal, options),
             Placement.VolumeCommand.Create(terminal, options),
+            Backups.BackupCommand.Create(terminal, options),
             Placement.ExecCommand.Create(terminal, options),
             Placement.ConnectCommand.Create(terminal, options),
             Ingress.IngressCommand.Create(terminal, options),

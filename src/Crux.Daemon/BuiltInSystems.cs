@@ -26,6 +26,7 @@ internal static class BuiltInSystems
         PlacementSystems.Dean,
         PlacementSystems.Proctor,
         new("ingress", context => new IngressSystem(context)),
+        new("backups", context => new Backups.BackupSystem(context)),
         new(OverlaySystem.Name, context => new OverlaySystem(context)),
     ];
 }

@@ -26,6 +26,8 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
     private readonly Latest<CancellationTokenSource> _hung = new(new CancellationTokenSource());
     private long _revision;
 
+    public Volumes.FrozenOwners Frozen { get; } = new();
+
     public string Folder { get; } = string.IsNullOrEmpty(options.Launcher) ? Launcher.FolderOf(options.StateDirectory) : Path.GetFullPath(options.Launcher);
 
     /// <summary>Why the launcher can't be reached; null if it can, or has been away only briefly.</summary>

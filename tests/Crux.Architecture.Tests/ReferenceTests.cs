@@ -24,13 +24,14 @@ public sealed class ReferenceTests
         ["Crux.Scheduling"] = ["Crux.Intent"],
         ["Crux.Placement"] = ["Crux.Scheduling"],
         ["Crux.Hordes"] = ["Crux.Placement"],
+        ["Crux.Backups"] = ["Crux.Hordes"],
         ["Crux.Ingress"] = ["Crux.Hordes"],
         ["Crux.Overlay"] = ["Crux.Placement"],
         ["Crux.Begat"] = ["Crux.Khan", "Crux.Pastiche"],
         ["Crux.Compose"] = ["Crux.Khan"],
         ["Crux.Monitoring"] = ["Crux.Hordes"],
-        ["Crux.Cli"] = ["Crux.Begat", "Crux.Compose", "Crux.Ingress", "Crux.Monitoring", "Crux.Node", "Crux.Overlay", "Crux.Placement", "Crux.Protos", "Crux.Simulator"],
-        ["Crux.Daemon"] = ["Crux.Client", "Crux.Ingress", "Crux.Monitoring", "Crux.Node", "Crux.Overlay", "Crux.Placement"],
+        ["Crux.Cli"] = ["Crux.Backups", "Crux.Begat", "Crux.Compose", "Crux.Ingress", "Crux.Monitoring", "Crux.Node", "Crux.Overlay", "Crux.Placement", "Crux.Protos", "Crux.Simulator"],
+        ["Crux.Daemon"] = ["Crux.Backups", "Crux.Client", "Crux.Ingress", "Crux.Monitoring", "Crux.Node", "Crux.Overlay", "Crux.Placement"],
         ["Crux.Testing"] = ["Crux.Client", "Crux.Node", "Crux.Simulator"],
     };
 

@@ -7,7 +7,7 @@ internal static class HordeChoice
     private static readonly string[] Commands =
     [
         "run", "begat", "publish", "plan", "apply", "update", "delete", "restart", "job", "jobs", "ps", "logs", "exec", "connect", "ingress", "why", "whatif", "lists", "muster", "services", "lookup", "health",
-        "manifest", "secret set", "secret allow", "volume", "files ls", "files get", "dashboard", "top", "events", "calls", "log", "audit", "horde show", "horde operator", "horde peer",
+        "manifest", "secret set", "secret allow", "volume", "backup status", "files ls", "files get", "dashboard", "top", "events", "calls", "log", "audit", "horde show", "horde operator", "horde peer",
     ];
 
     /// <summary>Commands whose first argument names what they change. A node audits these only if the call names the horde.</summary>

@@ -47,6 +47,21 @@ internal static class InfoBackupCommands
             terminal, options, (run, node, stop) => RestoreAsync(run, node, run.Parsed.GetValue(file)!, run.Parsed.GetValue(options.OperatorKey)!, run.Parsed.GetValue(force), run.Parsed.GetValue(hold), stop));
     }
 
+    /// <summary>Replaces the store, with a hold. Returns a warning, which is empty if all secrets are usable.</summary>
+    public static async Task<string> RestoreHeldAsync(
+        CommandRun run, NodeConnection node, OperatorKey root, Backup backup, CancellationToken cancellationToken)
+    {
+        var (flock, info) = ((await node.GetAuthorityAsync(cancellationToken)).Reply, new Store.Wire.Info.InfoClient(node.Invoker));
+        await RestoreReview.DemandHoldSupportAsync(node, cancellationToken);
+        var present = await info.GetStatusAsync(new() { Local = true }, MusterLookup.Within(node, cancellationToken));
+        var locked = await TryUnlockAsync(node, root, backup, cancellationToken);
+        var order = RestoreOrders.Sign(root, flock.Lineage, backup, present, DateTimeOffset.UtcNow);
+        BackupContents.AddHold(backup, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        await UploadAsync(run, info, backup, order, cancellationToken);
+        await InfoKeeperCommands.WaitAsync(run, node, status => !status.Changing, cancellationToken);
+        return locked;
+    }
+
     private static CallOptions Transfer(CommandRun run, CancellationToken cancellationToken) => new(deadline: DateTime.UtcNow + TransferLimit + run.Timeout, cancellationToken: cancellationToken);
 
     private static async Task<int> BackUpAsync(CommandRun run, NodeConnection node, string path, bool salvages, bool replaces, CancellationToken cancellationToken)

@@ -55,6 +55,7 @@ internal sealed partial class CruxJson : JsonSerializerContext
         TypeInfoResolver = JsonTypeInfoResolver.Combine(
         [
             new CruxJson(),
+            new Backups.BackupsJson(),
             new Begat.BegatJson(),
             new Compose.ComposeJson(),
             new Hordes.HordesJson(),

@@ -20,7 +20,7 @@ internal sealed class ListSurroundings
                 Read(service, Path.GetDirectoryName(listPath) ?? "", file);
             if (service.Program.Folders.Count > 0)
                 ReadFolders(service, Path.GetDirectoryName(listPath) ?? "");
-            if (service.Schedule is { Zone: var zone } && !TimeZoneInfo.TryFindSystemTimeZoneById(zone, out _))
+            if ((service.Schedule ?? service.Program.Snapshots.Schedule) is { Zone: var zone } && !TimeZoneInfo.TryFindSystemTimeZoneById(zone, out _))
                 _errors.Add(ErrorAt(service, $"There is no time zone '{zone}' on this machine.", "Write a name from /usr/share/zoneinfo, such as \"Europe/Berlin\", or install tzdata."));
         }
     }

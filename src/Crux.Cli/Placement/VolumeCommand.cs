@@ -39,11 +39,13 @@ internal static class VolumeCommand
             var parsed = client.Run.Parsed;
             return RemoveAsync(client, new(parsed.GetValue(id)!, parsed.GetValue(node), parsed.GetValue(lost), parsed.GetValue(useOrphan)), parsed.GetValue(options.OperatorKey)!, stop);
         }));
-        return new TaughtCommand("volume", "Lists, moves and deletes the volumes of instances.")
+        var command = new TaughtCommand("volume", "Lists, moves, backs up and deletes the volumes of instances.")
         {
             Subcommands = { list, VolumeMoveCommand.Create(terminal, options), remove },
             Examples = [("crux volume ls", "where the data is")],
         };
+        Backups.VolumeSnapshotCommands.Create(terminal, options).ToList().ForEach(command.Add);
+        return command;
     }
 
     private static async Task<int> RemoveAsync(PlacementClient client, VolumeRemoval removal, string keyPath, CancellationToken cancellationToken)

@@ -31,6 +31,8 @@ internal static class WhyCommand
                     service.WaitsFor, service.Refusal, InstanceJson.Of(state.Instances), new(service.EnvoyValues), [.. service.Healing]),
                 screen => Write(screen, state, service, [.. routes?.Routes ?? []]));
             Ingress.RouteText.Warn(run, routes);
+            if (service.Ready < service.Wanted)
+                await Backups.BackupText.WarnOfLostVolumesAsync(new(run, client.Node, stop), service.Name);
             run.Warn(state.Holding);
             PlacementText.WarnOfProctor(run, state);
             foreach (var instance in PlacementText.InOrder(state.Instances).Where(it => it.OutOfPlace.Length > 0).Take(MaxOutOfPlaceShown))

@@ -66,6 +66,9 @@ public sealed record ProgramSettings
     /// <summary>Volumes, each with its path in the container if the line names one.</summary>
     public IReadOnlyList<(string Name, string Path)> Volumes { get; init; } = [];
 
+    /// <summary>How its volumes are backed up.</summary>
+    public SnapshotSettings Snapshots { get; init; } = SnapshotSettings.Default;
+
     /// <summary>For a sidecar: its main service. It runs next to each instance of that, in the same network unless it has a private one.</summary>
     public string? Beside { get; init; }
 

@@ -18,7 +18,7 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
     [
         "exec", "args", "image", "port", "check", "env", "volume", "file", "files", "on", "uses", "cpu", "memory", "disk", "restart", "retry", "stop",
         "exclusive", "update", "deadline", "watch", "follow", "envoy", "network", "drain",
-        "ulimit", "route", "rerun", .. ContainerParser.Settings, .. HostParser.Settings,
+        "ulimit", "route", "snapshot", "before", "rerun", .. ContainerParser.Settings, .. HostParser.Settings,
     ];
 
     private static readonly string[] CheckKinds = ["http", "tcp", "grpc", "exec"];
@@ -56,6 +56,7 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         _network.Check(_program, _values.PortUses);
         _container.Check(_program);
         new RouteParser(tokens, _values).Check(_program);
+        new SnapshotParser(tokens, _values).Check(_program, open);
         return _program;
     }
 
@@ -84,6 +85,8 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             "route" => new RouteParser(tokens, _values).Read(_program),
             _ when HostParser.Settings.Contains(setting) => _network.Host(word, setting, _program),
             "rerun" => Rerun(word),
+            "snapshot" => new SnapshotParser(tokens, _values).ReadRule(_program),
+            "before" => new SnapshotParser(tokens, _values).ReadCommand(_program),
             "drain" => _network.Drain(_program),
             "ulimit" => new UlimitParser(tokens).Read(_program),
             _ when _container.Reads(setting) => _container.Read(word, _program),

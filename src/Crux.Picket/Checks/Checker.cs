@@ -75,7 +75,14 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
 
     private async Task<CheckResult> CheckAsync(InstanceView instance, CheckResult before, CancellationToken cancellationToken)
     {
-        var result = await RunCheckAsync(instance, before, cancellationToken);
+        CheckResult result;
+        // A snapshot must not make an instance unhealthy, which could replace it or revert an update.
+        do
+        {
+            await launcher.Frozen.WhenRunningAsync(instance.Spec, cancellationToken);
+            result = await RunCheckAsync(instance, before, cancellationToken);
+        }
+        while (result.Failures > 0 && launcher.Frozen.Contains(instance.Spec));
         if (instance.Spec.PrivateNetwork)
             return result;
         // Last, because a command that has passed may have been answered by the other program.

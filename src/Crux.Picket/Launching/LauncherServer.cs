@@ -187,7 +187,11 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
                 VolumeChanges.Make(request.VolumeChange, site, supervisor.Table);
                 supervisor.Changed();
                 break;
+            case Request.CallOneofCase.Freeze:
+                FreezeSession.Run(supervisor.Table, request.Freeze, stream);
+                break;
             case Request.CallOneofCase.Exec:
+                FreezeSession.WaitForEnd(supervisor.Table, request.Exec.Id);
                 return new() { Exec = new() { ExitCode = ExecSession.Run(supervisor.Table.Find(request.Exec.Id), request.Exec, _execRoles, stream) } };
             case Request.CallOneofCase.Disk:
                 var freed = request.Disk.Prune ? supervisor.Leftovers.Prune() : 0;

@@ -94,6 +94,18 @@ internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user
         return members.Count > 0;
     }
 
+    /// <summary>The pids of its processes.</summary>
+    public List<int> Members()
+    {
+        if (cgroup.Exists)
+            return cgroup.Members();
+        if (user is { } own)
+            return ProcessStat.Find((pid, _) => ProcessStat.RunsAs(pid, own));
+        // The kernel does not reuse a pid while a session of that number has members.
+        var isOwnSession = main is not null && (ProcessStat.Of(main.Pid)?.StartTicks ?? main.StartTicks) == main.StartTicks;
+        return isOwnSession ? ProcessStat.Find((_, stat) => stat.Session == main!.Pid) : [];
+    }
+
     /// <summary>Closes the handle of the main process.</summary>
     public void Close() => main?.Dispose();
 
@@ -128,16 +140,5 @@ internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user
             processes.ForEach(pid => Libc.Kill(pid, _stopSignal));
         _areOthersSignalled = true;
         return processes.Count > 0;
-    }
-
-    private List<int> Members()
-    {
-        if (cgroup.Exists)
-            return cgroup.Members();
-        if (user is { } own)
-            return ProcessStat.Find((pid, _) => ProcessStat.RunsAs(pid, own));
-        // The kernel does not reuse a pid while a session of that number has members.
-        var isOwnSession = main is not null && (ProcessStat.Of(main.Pid)?.StartTicks ?? main.StartTicks) == main.StartTicks;
-        return isOwnSession ? ProcessStat.Find((_, stat) => stat.Session == main!.Pid) : [];
     }
 }

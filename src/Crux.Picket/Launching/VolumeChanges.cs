@@ -28,6 +28,12 @@ internal static class VolumeChanges
                 case VolumeChangeKind.Activate:
                     volumes.Activate(owner, id);
                     break;
+                case VolumeChangeKind.Replace:
+                    DemandUnused(owner, table);
+                    if (volumes.Incoming.IsComplete(owner, id) && Directory.Exists(volumes.FolderOf(owner)))
+                        volumes.Seal(owner, id);
+                    volumes.Activate(owner, id);
+                    break;
                 case VolumeChangeKind.Discard:
                     volumes.Incoming.Discard(owner, id);
                     break;

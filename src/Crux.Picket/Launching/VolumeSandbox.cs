@@ -81,7 +81,7 @@ internal sealed class VolumeSandbox(LauncherSite site, string folder, uint user)
         foreach (var path in Programs.Concat(run.Network ? NetworkFiles : []).Where(path => Libc.RealPath(path) is not null))
             Mount(path, root + path, isReadOnly: true);
         foreach (var name in run.Names)
-            Mount(Path.Combine(folder, name), $"{root}{Work}/{name}", isReadOnly: lockPath is null);
+            Mount(Path.Combine(folder, name), $"{root}{Work}/{name}", isReadOnly: lockPath is null && !run.Writes);
         if (lockPath is not null)
             Mount(lockPath, root + Lock, isReadOnly: false);
         foreach (var device in Devices)

@@ -21,6 +21,9 @@ internal static class LauncherFeatures
     /// <summary>It knows <see cref="VolumeRun"/> and <see cref="VolumeChange"/>.</summary>
     public const string VolumeRuns = "volume-runs";
 
+    /// <summary>It freezes instances and replaces volumes.</summary>
+    public const string Snapshots = "snapshots";
+
     public static bool NeedsImageSettings(InstanceSpec spec) =>
         spec.Container is not null || spec.Ulimits.Count > 0 || spec.Check is { TimeoutMs: > 0 } or { MaxFailures: > 0 };
 
@@ -28,7 +31,7 @@ internal static class LauncherFeatures
     /// <param name="isIsolating">Whether it gives instances their own uids and mounts.</param>
     public static List<string> Find(bool isIsolating)
     {
-        List<string> features = [Gateway, Folders, Terminals, ImageSettings, Sidecars, VolumeRuns];
+        List<string> features = [Gateway, Folders, Terminals, ImageSettings, Sidecars, VolumeRuns, Snapshots];
         if (isIsolating && NetworkTable.IsPossible)
             features.Add(PrivateNetwork);
         return features;

@@ -12,8 +12,8 @@ public sealed class VolumeAccess(PicketSystem picket)
 {
     private const string OldLauncher = "Its launcher is of an earlier release. Run 'systemctl restart fulcrum-launcher' there.";
 
-    /// <summary>The copies that are no volumes yet.</summary>
-    public IReadOnlyList<IncomingCopy> Incoming => picket.Last.Incoming;
+    /// <summary>The copies of moves that are no volumes yet.</summary>
+    public IReadOnlyList<IncomingCopy> Incoming => [.. picket.Last.Incoming.Where(copy => copy.Id < SnapshotAccess.FirstRestoreId)];
 
     /// <summary>Whether volumes have uids of their own. If not, all their files belong to the launcher's user.</summary>
     public bool HasOwners => picket.Last.Group != 0;

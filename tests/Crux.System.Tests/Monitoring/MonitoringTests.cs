@@ -149,8 +149,9 @@ public sealed class MonitoringTests
             "rpc_server_call_duration_seconds_count{rpc_method='crux.placement.v1.Placements/Restart'} == 1",
             "ALERTS{alertname='CruxServiceDown', crux_service='leaky1'}",
             "absent(ALERTS{crux_service=~'clock1|migrate1'})",
-            // That counter appears at the first change after the exporter's start. The ingress's story checks its own metric.
-            .. ruleMetrics.Where(name => name is not ("crux_flock_leader_changes_total" or "crux_ingress_certificate_expiry_seconds")),
+            // That counter appears at the first change after the exporter's start. The stories of the ingress and of backups check their own metrics.
+            .. ruleMetrics.Where(name => name is not ("crux_flock_leader_changes_total" or "crux_ingress_certificate_expiry_seconds"))
+                .Where(name => name != "crux_backup_behind"),
         ];
         var failing = string.Join(" or ", facts.Select(fact => $"label_replace(absent({fact}), 'missing', \"{fact}\", '', '')"));
         await Eventually.HoldsAsync(RunningFlock.Limit, async () =>

@@ -1,0 +1,87 @@
+using Crux.Backups.Leader;
+using Crux.Backups.Operations;
+using Crux.Backups.Volumes;
+using Crux.Hordes.Hosting;
+using Crux.Node.Systems;
+using Crux.Services.Operator;
+using Crux.Store.Manifests;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
+
+namespace Crux.Backups;
+
+/// <summary>Snapshots of volumes and of the site. Until a target is set, it only answers <c>crux backup</c>.</summary>
+public sealed class BackupSystem : INodeSystem, IDisposable
+{
+    /// <summary>Further troubles are only counted.</summary>
+    private const int MaxFindings = 10;
+
+    /// <summary><c>crux status</c> gives a system 2.5 seconds.</summary>
+    private static readonly TimeSpan StatusLimit = TimeSpan.FromSeconds(2);
+
+    private readonly NodeContext _node;
+    private readonly TargetStore _targets;
+    private readonly LocalJobs _local;
+    private readonly BackupDriver _driver;
+    private readonly BackupMetrics _metrics;
+
+    /// <summary>Makes the system, after proctor.</summary>
+    public BackupSystem(NodeContext node)
+    {
+        _node = node;
+        _targets = new(node);
+        _local = new(node, _targets);
+        _driver = new(node, _targets);
+        _metrics = new(() => _driver.FindState(new()));
+        (node.Operators.Hordes as HordeSystem)?.Scopes.Include(BackupScopes.AddTo);
+
+        // Any member may have to take a snapshot, or to restore one.
+        var manifests = node.Get<ManifestSystem>();
+        var runs = manifests.RunsApplication;
+        manifests.RunsApplication = (host, app) => app == BackupKeys.App || runs(host, app);
+    }
+
+    /// <inheritdoc/>
+    public IReadOnlyList<ServiceDescriptor> OperatorServices => [BackupDesk.Descriptor];
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<Finding>> AskOthersAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var call = new Grpc.Core.CallOptions(deadline: DateTime.UtcNow + StatusLimit, cancellationToken: cancellationToken);
+            var troubles = (await JobCalls.ToLeader(_node).GetStateAsync(new() { AtOnce = true }, call)).Troubles;
+            List<Finding> findings = [.. troubles.Take(MaxFindings).Select(it => new Finding(it.Code, true, it.Text, it.Advice))];
+            if (troubles.Count > MaxFindings)
+                findings.Add(new("backup-more", true, "Backups have further troubles.", "See 'crux backup status'."));
+            return findings;
+        }
+        catch (Exception problem) when (JobCalls.IsExpected(problem))
+        {
+            // Other findings say that the leader or group info is away.
+            return [];
+        }
+    }
+
+    /// <inheritdoc/>
+    public void AddServices(IServiceCollection services) => services
+        .AddSingleton(_ => new BackupDeskService(_node, _targets)).AddSingleton(_ => new BackupPeersService(_driver, _local));
+
+    /// <inheritdoc/>
+    public void MapOperatorServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<BackupDeskService>();
+
+    /// <inheritdoc/>
+    public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<BackupPeersService>();
+
+    /// <inheritdoc/>
+    public Task RunAsync(CancellationToken stopping) => Task.WhenAll(_local.DiscardLeftoversAsync(stopping), _driver.RunAsync(stopping));
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _metrics.Dispose();
+        _driver.Dispose();
+    }
+}

@@ -1,0 +1,81 @@
+using System.Text.Json;
+
+namespace Crux.Backups.Repository;
+
+/// <summary>The commands that change or check a repository as a whole.</summary>
+internal static class Upkeep
+{
+    private const int IdsPerCommand = 500, MaxLocks = 100;
+
+    /// <summary>restic renews a lock every 5 minutes, and itself calls one of this age stale.</summary>
+    private static readonly TimeSpan StaleAge = TimeSpan.FromMinutes(30);
+
+    private static readonly TimeSpan ShortLimit = TimeSpan.FromMinutes(1), Limit = TimeSpan.FromMinutes(10), PruneLimit = TimeSpan.FromHours(6);
+
+    /// <summary>Creates the repository unless it exists, and fails unless it can be read and written.</summary>
+    public static async Task PrepareAsync(this Restic restic, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await restic.ProbeAsync(cancellationToken);
+        }
+        catch (BackupException problem) when (problem.Message.Contains("wrong password", StringComparison.Ordinal))
+        {
+            throw new BackupException($"{restic.Target.Repository} holds a repository that this root key does not open. Name another prefix.");
+        }
+        catch (BackupException problem) when (problem.Message.Contains("unable to open config", StringComparison.Ordinal)
+            || problem.Message.Contains("does not exist", StringComparison.Ordinal))
+        {
+            // It refuses to replace a repository.
+            await restic.ReadAsync(["init"], ShortLimit, cancellationToken);
+        }
+    }
+
+    /// <summary>Makes a snapshot count, and returns it as the repository lists it.</summary>
+    public static async Task<Snapshot> ConfirmAsync(this Restic restic, Snapshot snapshot, CancellationToken cancellationToken)
+    {
+        await restic.ReadAsync(SnapshotList.ReceiptCommand(snapshot), Limit, cancellationToken);
+        return (await restic.ListAsync(cancellationToken)).Complete.LastOrDefault(it => SnapshotList.HasId(it, snapshot.Id))
+            ?? throw new BackupException("The repository does not list the snapshot that was just written. Run 'crux backup verify'.");
+    }
+
+    public static async Task ForgetAsync(this Restic restic, IReadOnlyCollection<Snapshot> snapshots, CancellationToken cancellationToken)
+    {
+        foreach (var ids in snapshots.SelectMany(it => new[] { it.Receipt, it.Id }).Where(id => id.Length > 0).Chunk(IdsPerCommand))
+            await restic.ReadAsync(["forget", "--quiet", .. ids], Limit, cancellationToken);
+    }
+
+    public static Task PruneAsync(this Restic restic, CancellationToken cancellationToken) =>
+        restic.ReadAsync(["prune", "--quiet"], PruneLimit, cancellationToken);
+
+    /// <summary>Removes the locks of programs that were killed, if there is no other lock.</summary>
+    /// <remarks>A plain <c>restic unlock</c> signals the pid in each lock, and a confined restic has written one of its own namespace.</remarks>
+    public static async Task RemoveStaleLocksAsync(this Restic restic, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        var ids = (await restic.ReadAsync(["list", "locks", "--no-lock", "--quiet"], ShortLimit, cancellationToken))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        foreach (var id in ids.Take(MaxLocks))
+        {
+            var text = await restic.ReadAsync(["cat", "lock", id, "--no-lock", "--quiet"], ShortLimit, cancellationToken);
+            var isStale = ResticOutput.TryParse(text) is { ValueKind: JsonValueKind.Object } held
+                && held.UnixMs() < (now - StaleAge).ToUnixTimeMilliseconds();
+            if (!isStale)
+                return;
+        }
+        if (ids.Length > 0)
+            await restic.ReadAsync(["unlock", "--remove-all"], Limit, cancellationToken);
+    }
+
+    /// <summary>Downloads all data, and checks it and every snapshot's references to it.</summary>
+    public static Task CheckAsync(this Restic restic, Action<string> tell, CancellationToken cancellationToken) => restic.RunAsync(
+        ["check", "--read-data", "--no-lock", "--no-cache"],
+        async (output, token) =>
+        {
+            using var reader = new StreamReader(output, leaveOpen: true);
+            while (await reader.ReadLineAsync(token) is { } line)
+                tell(line.Trim());
+        },
+        Timeout.InfiniteTimeSpan,
+        folder: null,
+        cancellationToken);
+}

@@ -1,0 +1,38 @@
+using Crux.Khan.Model;
+
+namespace Crux.Backups.Rules;
+
+/// <summary>When a backup is due, and when it is late. Times are wall-clock milliseconds, because schedules are.</summary>
+internal static class ScheduleRules
+{
+    /// <summary>A backup is late when it is still missing this long after its time.</summary>
+    public const long GraceMs = 3_600_000;
+
+    /// <summary>After a failure, the next attempt comes after this time, or at the next scheduled one if that is earlier.</summary>
+    public const long RetryMs = 1_800_000;
+
+    /// <summary>The first scheduled time that no snapshot has followed; null without a schedule.</summary>
+    public static long? DueOf(SnapshotSettings settings, PartRecord record) => NextAfter(settings, record.Newest?.UnixMs ?? record.SinceUnixMs);
+
+    public static bool ShouldStart(SnapshotSettings settings, PartRecord record, long nowMs)
+    {
+        if (record.Problem.Length > 0)
+            return NextAfter(settings, record.AttemptUnixMs) is { } next && nowMs >= Math.Min(next, record.AttemptUnixMs + RetryMs);
+        // The snapshot has the time of its node, which may be behind. That must not start one after the other.
+        return nowMs >= DueOf(settings, record) && (record.Newest is null || nowMs >= NextAfter(settings, record.AttemptUnixMs));
+    }
+
+    public static string StateOf(SnapshotSettings settings, PartRecord record, long nowMs) => DueOf(settings, record) switch
+    {
+        _ when settings.IsUnwanted => PartStates.Unwanted,
+        _ when record.Problem.Length > 0 => PartStates.Failed,
+        null => PartStates.Unscheduled,
+        var due when nowMs > due + GraceMs => PartStates.Late,
+        _ => record.Newest is null ? PartStates.Pending : PartStates.Ok,
+    };
+
+    // Where the zone is unknown, a backup at another hour is better than none.
+    private static long? NextAfter(SnapshotSettings settings, long unixMs) => settings.Schedule?.NextAfter(
+        DateTimeOffset.FromUnixTimeMilliseconds(unixMs),
+        TimeZoneInfo.TryFindSystemTimeZoneById(settings.Schedule.Zone, out var zone) ? zone : TimeZoneInfo.Utc)?.ToUnixTimeMilliseconds();
+}

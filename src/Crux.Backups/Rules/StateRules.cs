@@ -1,0 +1,65 @@
+using Google.Protobuf;
+
+namespace Crux.Backups.Rules;
+
+/// <summary>What <c>crux backup status</c> shows, and what <c>crux status</c> warns of.</summary>
+internal static class StateRules
+{
+    private const int MaxNamed = 5;
+
+    public static PartState Describe(Subject subject, PartRecord? record, long nowMs)
+    {
+        record ??= new() { SinceUnixMs = nowMs };
+        return new PartState
+        {
+            Subject = subject.Name,
+            Volumes = { subject.Volumes },
+            State = ScheduleRules.StateOf(subject.Settings, record, nowMs),
+            Newest = record.Newest,
+            Count = record.Count,
+            Schedule = subject.Settings.Schedule?.ToString() ?? "",
+            DueUnixMs = ScheduleRules.DueOf(subject.Settings, record) ?? 0,
+            Problem = record.Problem,
+            Node = subject.Node,
+            NodeId = subject.Volumes.Count == 0 ? ByteString.Empty : ByteString.CopyFrom(subject.NodeId.ToArray()),
+        };
+    }
+
+    public static IEnumerable<BackupTrouble> TroublesOf(IReadOnlyCollection<PartState> parts, bool hasTarget, long nowMs)
+    {
+        if (!hasTarget)
+        {
+            if (parts.Where(part => part.Schedule.Length > 0).ToList() is [_, ..] scheduled)
+                yield return Trouble("backup-target", $"No snapshot is taken of {NamesOf(scheduled)}.", TargetStore.NoTarget);
+            yield break;
+        }
+        foreach (var part in parts)
+        {
+            var name = part.Subject == BackupKeys.Site ? "the site" : part.Subject;
+            var newest = part.Newest is null ? "It has no snapshot." : $"Its newest snapshot is {Age(nowMs - part.Newest.UnixMs)} old.";
+            var again = part.Subject == BackupKeys.Site ? "crux backup now" : $"crux volume snapshot {part.Subject}";
+            if (part.State == PartStates.Failed)
+                yield return Trouble("backup-failed", $"The backup of {name} failed. {part.Problem} {newest}", $"Try again with '{again}'.");
+            else if (part.State == PartStates.Late)
+                yield return Trouble("backup-late", $"The backup of {name} is {Age(nowMs - part.DueUnixMs)} late. {newest}", $"Run '{again}'.");
+        }
+        if (parts.Where(part => part is { State: PartStates.Unscheduled, Newest: null }).ToList() is [_, ..] without)
+        {
+            const string Advice = "Add a line such as 'snapshot every \"0 3 * * *\" keep 14' to the statement, or 'snapshot never'.";
+            yield return Trouble("backup-none", $"The volumes of {NamesOf(without)} have no backup.", Advice);
+        }
+    }
+
+    public static BackupTrouble Trouble(string code, string text, string advice) => new() { Code = code, Text = text, Advice = advice };
+
+    private static string NamesOf(List<PartState> parts) => string.Join(", ", parts.Take(MaxNamed).Select(part => part.Subject))
+        + (parts.Count > MaxNamed ? $" and {parts.Count - MaxNamed} more" : "");
+
+    private static string Age(long ms) => TimeSpan.FromMilliseconds(Math.Max(0, ms)) switch
+    {
+        { TotalMinutes: < 2 } age => $"{age.TotalSeconds:0} s",
+        { TotalHours: < 2 } age => $"{age.TotalMinutes:0} min",
+        { TotalDays: < 2 } age => $"{age.TotalHours:0} h",
+        var age => $"{age.TotalDays:0} days",
+    };
+}

@@ -1,0 +1,20 @@
+using Crux.Backups;
+using Crux.Cli.Text;
+
+namespace Crux.Cli.Backups;
+
+/// <summary>The answer of <c>crux backup status</c>.</summary>
+internal sealed record BackupStatusJson(string? Repository, string? Verified, IReadOnlyList<BackupStatusJson.Part> Parts)
+{
+    public static BackupStatusJson Of(BackupState state) => new(
+        state.Target?.Repository,
+        TimeOf(state.VerifiedUnixMs),
+        [
+            .. state.Parts.Select(it => new Part(
+                it.Subject, it.State, it.Running, it.Count, it.Newest is null ? null : SnapshotJson.Of(it.Newest), it.Schedule, TimeOf(it.DueUnixMs), it.Problem)),
+        ]);
+
+    private static string? TimeOf(long unixMs) => unixMs == 0 ? null : Words.At(unixMs);
+
+    internal sealed record Part(string Subject, string State, bool Running, int Snapshots, SnapshotJson? Newest, string Schedule, string? Due, string Problem);
+}

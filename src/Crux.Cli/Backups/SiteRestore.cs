@@ -1,0 +1,269 @@
+using System.Formats.Tar;
+using Crux.Backups;
+using Crux.Backups.Repository;
+using Crux.Backups.Sites;
+using Crux.Cli.Files;
+using Crux.Cli.Info;
+using Crux.Cli.S3;
+using Crux.Cli.Text;
+using Crux.Node.Security;
+using Crux.Pastiche;
+using Crux.Pastiche.S3;
+using Crux.Pastiche.S3.Keys;
+using Crux.Store.Recovery;
+using Grpc.Core;
+
+namespace Crux.Cli.Backups;
+
+/// <summary>The steps of <c>crux backup restore</c>. Each can be repeated, and has a connection of its own, with its own deadline.</summary>
+internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions place)
+{
+    private const string HoldKey = "crux/placement/holds/store";
+
+    private static readonly TimeSpan StoreLimit = TimeSpan.FromMinutes(1), Pause = TimeSpan.FromMilliseconds(250);
+
+    private Restic _restic = null!;
+    private TargetSecrets _secrets = null!;
+    private SitePlan _plan = null!;
+    private bool _resumes, _hasFailed;
+
+    public string? SnapshotId { get; init; }
+
+    public bool IsConfirmed { get; init; }
+
+    public bool AcceptsUnsigned { get; init; }
+
+    public string? ExportPath { get; init; }
+
+    public async Task<int> RunAsync(CancellationToken cancellationToken)
+    {
+        if (ExportPath is not null)
+            return await run.GuardAsync(ExportAsync, cancellationToken);
+        // Whose signatures count comes first, and the files before the records that name them.
+        Func<BackupClient, Task>[] steps =
+        [
+            PlanAsync,
+            client => _plan.Authority.RestoreOperatorsAsync(client, keyPath),
+            client => _plan.Authority.RestoreRulesAsync(client, keyPath),
+            client => _plan.Authority.RestoreAdmissionAsync(client, keyPath),
+            RestoreFilesAsync,
+            RestoreInfoAsync,
+            SetTargetAsync,
+            ShareKeysAsync,
+            RestoreVolumesAsync,
+        ];
+        foreach (var step in steps)
+        {
+            // An order that not every member has heard yet gives "no", and holds.
+            var hasEnded = false;
+            var code = await run.AskAsync(
+                async (node, stop) =>
+                {
+                    await step(new(run, node, stop));
+                    hasEnded = true;
+                    return ExitCode.Ok;
+                },
+                cancellationToken);
+            if (!hasEnded)
+                return code;
+        }
+        return _hasFailed ? ExitCode.No : ExitCode.Ok;
+    }
+
+    private async Task<(IReadOnlyList<Snapshot> All, SiteBackup Site)> OpenAsync(
+        OperatorKey root, Func<Snapshot, bool> isDefault, CancellationToken cancellationToken)
+    {
+        (var target, _secrets) = place.Read(run, root);
+        _restic = new Restic(target, _secrets, "this machine");
+        await _restic.ProbeAsync(cancellationToken);
+        var all = (await _restic.ListAsync(cancellationToken)).Complete;
+        var chosen = all.LastOrDefault(it => it.Subject == BackupKeys.Site && (SnapshotId is null ? isDefault(it) : SnapshotList.HasId(it, SnapshotId)))
+            ?? throw new Failure(ExitCode.No, $"{target.Repository} has no {(SnapshotId is null ? "snapshot of an earlier" : "such snapshot of a")} site.");
+        return (all, await SiteBackup.ReadAsync(_restic, chosen, cancellationToken));
+    }
+
+    private async Task<int> ExportAsync(CancellationToken cancellationToken)
+    {
+        if (Path.Exists(ExportPath))
+            throw new Failure(ExitCode.Refused, $"{ExportPath} exists. Name another file.");
+        using var root = OperatorOrders.Read(keyPath);
+        var (_, site) = await OpenAsync(root, _ => true, cancellationToken);
+        DurableFile.Create(ExportPath!, BackupCodec.Write(site.Info));
+        var text = $"Wrote the group info of {BackupText.Describe(site.Snapshot)} to {ExportPath}.";
+        run.Answer(() => new SiteRestoreJson(SnapshotJson.Of(site.Snapshot), [text], false), screen => screen.Out.WriteLine(text));
+        return ExitCode.Ok;
+    }
+
+    private async Task PlanAsync(BackupClient client)
+    {
+        var (node, token) = (client.Node, client.Cancellation);
+        using var root = await InfoCommand.ReadRootKeyAsync(node, keyPath, token);
+        var lineage = (await node.GetAuthorityAsync(token)).Reply.Lineage;
+        if (lineage.IsEmpty)
+            throw new Failure(ExitCode.Refused, "The flock is not sealed. Run 'crux flock seal --expect N' when all new nodes have joined.");
+        var flockId = await client.GetFlockIdAsync();
+        var members = (await node.Operator.ListMembersAsync(new(), node.Within(token))).Members.Where(it => !it.Unreachable);
+        var resumed = await FindUnfinishedAsync(client);
+        _resumes = resumed is not null;
+        // Not a backup of this flock itself, which is empty.
+        var (all, site) = await OpenAsync(root, it => _resumes ? it.Id == resumed : it.Flock != Words.Hex(lineage), token);
+        if (_resumes && site.Snapshot.Id != resumed)
+            throw new Failure(ExitCode.Refused, "This flock is being restored from another snapshot. Leave out --snapshot to resume that.");
+        if (site.Info.FlockId != flockId)
+            throw new Failure(ExitCode.Refused, $"The backup is of {site.Info.FlockId}, and this is {flockId}. Start the nodes with its flock file.");
+        var usable = all.Where(it => SnapshotId is null || it.UnixMs <= site.Snapshot.UnixMs).ToList();
+        _plan = new(site, SiteAuthority.Of(site.Contents, root.PublicKey), usable, [.. members]);
+        foreach (var line in run.IsJson ? [] : _plan.Describe())
+            await run.Terminal.Out.WriteLineAsync(new Cell(line).Text);
+        if (!_plan.Authority.IsProven && !AcceptsUnsigned)
+            Decline("No signature of the root key covers the backup's operators or rules. If they are right, add --accept-unsigned.");
+        if (!IsConfirmed && !await AskAsync(token))
+            Decline("Nothing was restored. Add --yes to follow this plan.");
+        await FindUnfinishedAsync(client);
+    }
+
+    private void Decline(string reason)
+    {
+        run.Answer(() => JsonOf(isRestored: false), _ => { });
+        throw new Failure(ExitCode.No, reason);
+    }
+
+    /// <summary>The snapshot of a restore that has begun here; null if the flock is unused.</summary>
+    private static async Task<string?> FindUnfinishedAsync(BackupClient client)
+    {
+        var info = new Store.Wire.Info.InfoClient(client.Node.Invoker);
+        var items = (await RetryAsync(client, () => info.ListAllAsync("", MusterLookup.Within(client.Node, client.Cancellation)))).Items;
+        if (items.Any(item => item.Key == HoldKey) && items.FirstOrDefault(item => item.Key == BackupKeys.Restored) is { } marker)
+            return marker.Value.ToStringUtf8();
+        var used = items.FirstOrDefault(SiteBackup.IsUse)?.Key;
+        return used is null ? null : throw new Failure(
+            ExitCode.Refused,
+            $"This flock is in use: it has {used}. A site is restored to new nodes only. "
+            + "Here, use 'crux volume restore', or --export and 'crux info restore'.");
+    }
+
+    // Group info and proctor need a few seconds after a seal and after a restore.
+    private static async Task<T> RetryAsync<T>(BackupClient client, Func<Task<T>> ask)
+    {
+        for (var end = DateTime.UtcNow + StoreLimit; ; await Task.Delay(Pause, client.Cancellation))
+        {
+            try
+            {
+                return await ask();
+            }
+            catch (RpcException problem) when (problem.StatusCode == StatusCode.FailedPrecondition && DateTime.UtcNow < end)
+            {
+                // The last one is shown.
+            }
+        }
+    }
+
+    private async Task<bool> AskAsync(CancellationToken cancellationToken)
+    {
+        if (!run.Terminal.IsTyped || !run.Terminal.IsWatched || run.IsJson)
+            return false;
+        await run.Terminal.Error.WriteAsync("Restore the site? [y/N] ");
+        using var input = new StreamReader(run.Terminal.OpenInput());
+        var answer = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(cancellationToken);
+        return answer?.Trim().ToLowerInvariant() is "y" or "yes";
+    }
+
+    private async Task RestoreFilesAsync(BackupClient client)
+    {
+        if (_plan.Site.Contents.Files == 0)
+            return;
+        var count = 0;
+        await _restic.DumpAsync(_plan.Site.Snapshot.Id, $"/{SiteBackup.FilesFolder}", UploadAllAsync, client.Cancellation);
+        if (count != _plan.Site.Contents.Files)
+            throw new Failure(ExitCode.Refused, $"The snapshot has {count} of its {_plan.Site.Contents.Files} files. Choose another with --snapshot.");
+
+        async Task UploadAllAsync(Stream archive, CancellationToken token)
+        {
+            using var progress = new ProgressLine(run.Terminal);
+            await using var entries = new TarReader(archive, leaveOpen: true);
+            while (await entries.GetNextEntryAsync(copyData: false, token) is { } entry)
+            {
+                if (entry.EntryType == TarEntryType.Directory)
+                    continue;
+                progress.Show($"Restoring file {++count} of {_plan.Site.Contents.Files}");
+                using var shown = new ProgressLine(run.Terminal);
+                using var upload = await Upload.OfOutputAsync(spool => (entry.DataStream ?? Stream.Null).CopyToAsync(spool, token), shown, token);
+                if (upload.Checksum.Hex != Path.GetFileName(entry.Name))
+                    throw new Failure(ExitCode.Refused, $"The snapshot's file {entry.Name} is damaged. Choose another snapshot with --snapshot.");
+                await upload.SendAsync(run, client.Node, FileMarks.None, shown, token);
+            }
+        }
+    }
+
+    private async Task RestoreInfoAsync(BackupClient client)
+    {
+        if (_resumes)
+            return;
+        using var root = OperatorOrders.Read(keyPath);
+        await client.GetFlockIdAsync();
+        // Once more, because the files may have taken hours.
+        await FindUnfinishedAsync(client);
+        var present = await new Store.Wire.Info.InfoClient(client.Node.Invoker).ListAllAsync("", MusterLookup.Within(client.Node, client.Cancellation));
+        var locked = await InfoBackupCommands.RestoreHeldAsync(run, client.Node, root, _plan.Site.ForNewNodes(present.Items), client.Cancellation);
+        run.Warn(locked);
+        _hasFailed |= locked.Length > 0;
+    }
+
+    // The bucket may have another address or other keys by now.
+    private async Task SetTargetAsync(BackupClient client)
+    {
+        using var root = OperatorOrders.Read(keyPath);
+        await client.GetFlockIdAsync();
+        var target = _plan.Site.Target ?? new() { Schedule = TargetCommand.DefaultSchedule, Zone = "UTC", Keep = TargetCommand.DefaultKeep };
+        target.Repository = _restic.Target.Repository;
+        target.Region = _restic.Target.Region;
+        await RetryAsync(client, () => client.GetStateAsync());
+        await TargetOptions.SetAsync(client, root, target, _secrets);
+    }
+
+    // Each key is encrypted for the endpoints that had it, and those are gone.
+    private async Task ShareKeysAsync(BackupClient client)
+    {
+        using var root = OperatorOrders.Read(keyPath);
+        await client.GetFlockIdAsync();
+        var keys = await new S3Desk.S3DeskClient(client.Node.Invoker).ListKeysAsync(new(), MusterLookup.Within(client.Node, client.Cancellation));
+        foreach (var signed in keys.Keys)
+        {
+            if (!KeyFormat.TryRead(signed.Document.Memory, out _, out var key))
+                continue;
+            try
+            {
+                string[] nodes = S3KeyJson.Of(key).Publishes.Count > 0 ? [.. key.ForEndpoints.Keys] : [];
+                await new KeyIssuer(client.Node, root, client.Cancellation).ShareAsync(key.Name, nodes);
+            }
+            catch (Failure problem)
+            {
+                run.Warn($"No endpoint accepts the S3 key {key.Name} until 'crux s3 key share {key.Name}'. {problem.Message}");
+            }
+        }
+    }
+
+    private async Task RestoreVolumesAsync(BackupClient client)
+    {
+        using var root = OperatorOrders.Read(keyPath);
+        await client.GetFlockIdAsync();
+        var lost = (await client.GetStateAsync()).Parts.Where(part => part.NodeIsAway).Select(part => part.Subject).ToHashSet();
+        foreach (var (owner, snapshot, node) in _plan.Volumes.Where(it => it.Snapshot is not null && (!_resumes || lost.Contains(it.Owner))))
+        {
+            try
+            {
+                await client.RestoreAsync(root, new() { Snapshot = snapshot!.Id, Subject = owner, Owner = owner, NodeId = node.NodeId, IsLost = true }, owner);
+            }
+            catch (RpcException problem) when (problem.StatusCode == StatusCode.FailedPrecondition)
+            {
+                run.Warn($"{owner} is not restored, and waits. {problem.Status.Detail} Repeat this command, or use 'crux volume restore'.");
+                _hasFailed = true;
+            }
+        }
+        run.Answer(() => JsonOf(!_hasFailed), screen => screen.Out.WriteLine(_hasFailed ? "The site is restored in part." : "The site is restored."));
+        run.Warn("Proctor is on hold: services start, and jobs and backups wait. See 'crux hold', and then run 'crux hold release'. "
+            + "If this is only a trial, run 'crux backup target rm' first.");
+    }
+
+    private SiteRestoreJson JsonOf(bool isRestored) => new(SnapshotJson.Of(_plan.Site.Snapshot), [.. _plan.Describe()], isRestored);
+}

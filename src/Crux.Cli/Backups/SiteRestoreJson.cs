@@ -1,0 +1,4 @@
+namespace Crux.Cli.Backups;
+
+/// <summary>The answer of <c>crux backup restore</c>.</summary>
+internal sealed record SiteRestoreJson(SnapshotJson Site, IReadOnlyList<string> Plan, bool Restored);

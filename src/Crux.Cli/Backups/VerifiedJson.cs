@@ -1,0 +1,4 @@
+namespace Crux.Cli.Backups;
+
+/// <summary>The answer of <c>crux backup verify</c>.</summary>
+internal sealed record VerifiedJson(int Snapshots);

@@ -1,0 +1,106 @@
+using System.CommandLine;
+using Crux.Backups;
+using Crux.Backups.Repository;
+using Crux.Cli.Manifests;
+using Crux.Cli.Text;
+using Crux.Picket;
+using Google.Protobuf;
+using Command = System.CommandLine.Command;
+
+namespace Crux.Cli.Backups;
+
+/// <summary><c>crux volume snapshot</c>, <c>snapshots</c> and <c>restore</c>. Each acts on all volumes of one instance.</summary>
+internal static class VolumeSnapshotCommands
+{
+    public static IEnumerable<Command> Create(Terminal terminal, GlobalOptions options)
+    {
+        var volume = VolumeArgument();
+        yield return new TaughtCommand("snapshot", "Takes a snapshot of an instance's volumes now. The instance is frozen for the last pass.")
+        {
+            Arguments = { volume },
+            Examples = [("crux volume snapshot db1.0.data", "before a risky change")],
+        }.ForBackups(terminal, options, async client =>
+            BackupCommand.Answer(client, [(await client.RunAsync(new() { Snapshot = OwnerOf(client.Run.Parsed.GetValue(volume)!) })).Snapshot]));
+
+        var filter = VolumeArgument();
+        filter.Arity = ArgumentArity.ZeroOrOne;
+        yield return new TaughtCommand("snapshots", "Lists the snapshots of volumes, from the repository itself.")
+        {
+            Arguments = { filter },
+            Examples = [("crux volume snapshots db1.0.data", "the oldest first")],
+        }.ForBackups(terminal, options, async client =>
+        {
+            var snapshots = await client.ListAsync(client.Run.Parsed.GetValue(filter) is { } named ? OwnerOf(named) : "");
+            return BackupCommand.Answer(client, snapshots.FindAll(it => it.Subject != BackupKeys.Site));
+        });
+        yield return CreateRestore(terminal, options);
+    }
+
+    private static Argument<string> VolumeArgument() =>
+        UnsetVariable.Refuse(new Argument<string>("VOLUME") { Description = "A volume or its instance: db1.0.data, db1.0" });
+
+    private static string OwnerOf(string text) => VolumeId.TryParse(text, out var id) || VolumeId.TryParse($"{text}.any", out id)
+        ? id.Owner
+        : throw new Failure(ExitCode.Usage, $"'{text}' names no volume. Write one such as db1.0.data; 'crux volume ls' lists them.");
+
+    private static Command CreateRestore(Terminal terminal, GlobalOptions options)
+    {
+        var volume = VolumeArgument();
+        var id = UnsetVariable.Refuse(new Option<string?>("--snapshot") { Description = "Its id. Default: the newest", HelpName = "ID" });
+        var to = UnsetVariable.Refuse(new Option<string?>("--to") { Description = "The node. Default: the one that has the volume", HelpName = "NODE" });
+        var name = UnsetVariable.Refuse(new Option<string?>("--as") { Description = "Give the data to another instance", HelpName = "API.INDEX" });
+        var lost = new Option<bool>("--lost") { Description = "The node that has the volume is gone for good" };
+        var overwrite = new Option<bool>("--overwrite") { Description = "Delete the present data, once the snapshot has arrived" };
+        return new TaughtCommand("restore", "Restores an instance's volumes from a snapshot.")
+        {
+            Arguments = { volume },
+            Options = { id, to, name, lost, overwrite },
+            Examples =
+            [
+                ("crux volume restore db1.0.data --lost --to node3", "its machine has died"),
+                ("crux volume restore db1.0.data --as trial1.0", "for a service trial1 to look at"),
+                ("crux volume restore db1.0.data --snapshot 1a2b3c4d --overwrite", "back in time, while db1.0 is stopped"),
+            ],
+        }.Signing(options).ForBackups(terminal, options, async client =>
+        {
+            var parsed = client.Run.Parsed;
+            var (subject, owner) = (OwnerOf(parsed.GetValue(volume)!), OwnerOf(parsed.GetValue(name) ?? parsed.GetValue(volume)!));
+            using var key = OperatorOrders.Read(parsed.GetValue(options.OperatorKey)!);
+            await client.GetFlockIdAsync();
+            var node = await ChooseNodeAsync(client, parsed.GetValue(to), owner, subject);
+            var snapshot = Choose(await client.ListAsync(subject), subject, parsed.GetValue(id));
+            await client.RestoreAsync(key, new()
+            {
+                Snapshot = snapshot.Id,
+                Subject = client.Node.Qualify(subject),
+                Owner = client.Node.Qualify(owner),
+                NodeId = node.Id,
+                Overwrites = parsed.GetValue(overwrite),
+                IsLost = parsed.GetValue(lost),
+            });
+            client.Run.Answer(
+                () => new SnapshotsJson([SnapshotJson.Of(snapshot)]),
+                screen => screen.Out.WriteLine(new Cell($"Restored {BackupText.Describe(snapshot)} as {owner} on {node.Name}.").Text));
+            return ExitCode.Ok;
+        });
+    }
+
+    private static Snapshot Choose(List<Snapshot> snapshots, string subject, string? id) =>
+        snapshots.FindLast(it => id is null || SnapshotList.HasId(it, id))
+        ?? throw new Failure(ExitCode.No, $"{subject} has no {(id is null ? "" : "such ")}snapshot. See 'crux volume snapshots'.");
+
+    private static async Task<(ByteString Id, string Name)> ChooseNodeAsync(BackupClient client, string? named, string owner, string subject)
+    {
+        if (named is not null)
+        {
+            var reply = await client.Node.Operator.ListMembersAsync(new(), client.Node.Within(client.Cancellation));
+            return reply.Members.Where(it => !it.Unreachable && (it.Name == named || Words.Hex(it.NodeId) == named)).ToList() is [var member]
+                ? (member.NodeId, member.Name)
+                : throw new Failure(ExitCode.Refused, $"'{named}' is not the name or the id of one reachable node. See 'crux members'.");
+        }
+        var parts = (await client.GetStateAsync()).Parts;
+        return (parts.FirstOrDefault(it => it.Subject == owner) ?? parts.FirstOrDefault(it => it.Subject == subject)) is { NodeIsAway: false } home
+            ? (home.NodeId, home.Node)
+            : throw new Failure(ExitCode.Usage, $"No reachable node has the volumes of {owner}. Name a node with --to.");
+    }
+}

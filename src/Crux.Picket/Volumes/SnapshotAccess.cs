@@ -1,0 +1,54 @@
+using Crux.Picket.Launching;
+using Crux.Picket.Protocol;
+
+namespace Crux.Picket.Volumes;
+
+/// <summary>What snapshots and restores need of the launcher beyond <see cref="VolumeAccess"/>.</summary>
+/// <remarks>Thread-safe, if the caller serializes the calls for one api and index.</remarks>
+internal sealed class SnapshotAccess(PicketSystem picket)
+{
+    /// <summary>Incoming copies with this id or a higher one belong to restores. Proctor does not hear of them.</summary>
+    public const ulong FirstRestoreId = 1UL << 63;
+
+    public bool IsLauncherTooOld => picket.Last.Revision > 0 && !picket.Last.Features.Contains(LauncherFeatures.Snapshots);
+
+    public IEnumerable<IncomingCopy> Restores => picket.Last.Incoming.Where(copy => copy.Id >= FirstRestoreId);
+
+    /// <summary>Whether an instance or a sidecar has the volumes.</summary>
+    public bool IsInUse(string owner) =>
+        picket.Last.Instances.Any(view => view.State.Phase != InstancePhase.Stopped && FreezeSession.OwnerOf(view.Spec) == owner);
+
+    /// <summary>The id of the instance whose own volumes they are; null if its process does not run.</summary>
+    public string? FindRunning(string owner) =>
+        picket.Last.Instances.FirstOrDefault(view => view.State.Pid != 0 && VolumeStore.OwnerOf(view.Spec) == owner)?.Spec.Id;
+
+    /// <summary>Does some work while no instance with the volumes runs.</summary>
+    /// <exception cref="InstanceRefusedException">One may have run meanwhile, so the result is of no use.</exception>
+    public async Task<T> WhileFrozenAsync<T>(
+        string owner, TimeSpan limit, Func<CancellationToken, Task<T>> work, CancellationToken cancellationToken)
+    {
+        picket.Link.Demand();
+        picket.Link.Frozen.Add(owner);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task? working = null;
+        try
+        {
+            var request = new Request { Freeze = new() { Owner = owner, LimitMs = (long)limit.TotalMilliseconds } };
+            await using var call = await picket.Link.OpenAsync(request, cancellationToken);
+            await call.ReceiveAsync(cancellationToken);
+            var thawed = call.ReceiveAsync(end.Token);
+            var result = work(end.Token);
+            working = result;
+            await await Task.WhenAny(result, thawed);
+            await call.TrySendAsync(new Request { Proceed = true }, cancellationToken);
+            await thawed;
+            return await result;
+        }
+        finally
+        {
+            picket.Link.Frozen.Remove(owner);
+            await end.CancelAsync();
+            await (working ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}

@@ -1,0 +1,95 @@
+using Crux.Backups.Repository;
+using Crux.Backups.Rules;
+using Crux.Khan.Model;
+
+namespace Crux.Backups.Tests;
+
+public sealed class RuleTests
+{
+    private const long Hour = 3_600_000;
+
+    private static readonly SnapshotSettings Nightly = new() { Schedule = new("0 3 * * *"), Keep = 2 };
+
+    [Theory]
+    [InlineData(2.9, false, PartStates.Pending)]
+    [InlineData(3, true, PartStates.Pending)]
+    [InlineData(4.1, true, PartStates.Late)]
+    public void A_first_snapshot_is_due_at_the_next_scheduled_time_and_late_an_hour_after_it(double hours, bool starts, string state)
+    {
+        var record = new PartRecord { SinceUnixMs = Hour };
+        Assert.Equal(starts, ScheduleRules.ShouldStart(Nightly, record, (long)(hours * Hour)));
+        Assert.Equal(state, ScheduleRules.StateOf(Nightly, record, (long)(hours * Hour)));
+    }
+
+    [Fact]
+    public void A_failure_is_shown_at_once_and_tried_again_after_a_pause()
+    {
+        var record = new PartRecord { Newest = Taken(3), Problem = "The bucket is full.", AttemptUnixMs = 27 * Hour };
+        Assert.False(ScheduleRules.ShouldStart(Nightly, record, (27 * Hour) + 1));
+        Assert.True(ScheduleRules.ShouldStart(Nightly, record, (27 * Hour) + ScheduleRules.RetryMs));
+        var part = StateRules.Describe(new("db1.0", Nightly), record, 27 * Hour);
+        var trouble = Assert.Single(StateRules.TroublesOf([part], hasTarget: true, 27 * Hour));
+        Assert.Equal("The backup of db1.0 failed. The bucket is full. Its newest snapshot is 24 h old.", trouble.Text);
+    }
+
+    [Fact]
+    public void A_node_whose_clock_is_behind_does_not_get_one_snapshot_after_the_other() =>
+        Assert.False(ScheduleRules.ShouldStart(Nightly, new() { Newest = Taken(2), AttemptUnixMs = (3 * Hour) + 5 }, (3 * Hour) + 9));
+
+    [Fact]
+    public void Volumes_without_a_backup_are_named_unless_they_need_none_and_a_schedule_without_a_target_is_a_trouble()
+    {
+        Subject[] subjects = [new("a1.0", new()), new("b1.0", new() { IsUnwanted = true }), new("c1.0", Nightly)];
+        var parts = subjects.Select(subject => StateRules.Describe(subject, null, 0)).ToList();
+        Assert.Equal("The volumes of a1.0 have no backup.", Assert.Single(StateRules.TroublesOf(parts, hasTarget: true, 0)).Text);
+        Assert.Equal("No snapshot is taken of c1.0.", Assert.Single(StateRules.TroublesOf(parts, hasTarget: false, 0)).Text);
+    }
+
+    [Fact]
+    public void Retention_keeps_the_newest_whole_snapshots_and_deletes_nothing_after_a_failure_or_of_others()
+    {
+        for (var seed = 0; seed < 500; seed++)
+        {
+            var random = new Random(seed);
+            var all = Enumerable.Range(1, 12).Select(hour => new Snapshot(Taken(hour))
+            {
+                Subject = random.Next(4) == 0 ? "other1.0" : "db1.0",
+                Flock = random.Next(4) == 0 ? "old" : "own",
+                MissingFiles = random.Next(6) == 0 ? 1 : 0,
+            }).ToList();
+            var list = new SnapshotList([.. all.Where(_ => random.Next(4) > 0)], []);
+            list = list with { Unfinished = [.. all.Except(list.Complete)] };
+            var record = new PartRecord { Newest = all[random.Next(all.Count)], Problem = random.Next(4) == 0 ? "failed" : "" };
+            var keep = random.Next(4);
+
+            var surplus = RetentionRules.Surplus(list, record, keep);
+
+            var newest = record.Newest;
+            var own = list.Complete.Where(it => (it.Subject, it.Flock, it.MissingFiles) == (newest.Subject, newest.Flock, 0)).ToList();
+            Assert.All(surplus, it => Assert.True((it.Subject, it.Flock) == (newest.Subject, newest.Flock) && it.UnixMs < newest.UnixMs));
+            if (record.Problem.Length > 0 || !own.Contains(newest))
+                Assert.Empty(surplus);
+            else
+                Assert.Equal(own.Where(it => it.UnixMs <= newest.UnixMs).SkipLast(keep == 0 ? all.Count : keep), surplus.Intersect(own));
+        }
+    }
+
+    [Theory]
+    [InlineData(null, false, false, false, "add --lost")]
+    [InlineData(null, false, true, false, "add --lost")]
+    [InlineData(null, false, false, true, null)]
+    [InlineData("", false, false, false, null)]
+    [InlineData("data", false, false, true, "Add --overwrite")]
+    [InlineData("data", false, true, false, null)]
+    [InlineData("data", true, true, true, "Stop it first")]
+    [InlineData("data logs", false, true, false, "lacks db1.0.logs")]
+    public void A_restore_replaces_only_what_its_flags_allow(string? names, bool inUse, bool overwrites, bool isLost, string? refusal)
+    {
+        var present = names is null ? null : new LocalVolumes { Names = { names.Split(' ', StringSplitOptions.RemoveEmptyEntries) }, InUse = inUse };
+        var found = RestoreRules.FindRefusal(new() { Owner = "db1.0", Overwrites = overwrites, IsLost = isLost }, "n1", present, ["data"]);
+        Assert.Equal(refusal is null, found is null);
+        Assert.Contains(refusal ?? "", found ?? "");
+    }
+
+    private static Snapshot Taken(int hour) => new() { Id = $"{hour:x8}", Subject = "db1.0", UnixMs = hour * Hour };
+}
