@@ -88,7 +88,8 @@ internal sealed class MoveCosts(LabFlock flock, CruxScheduler crux, Cancellation
         }
     }
 
-    private static string VolumeOn(FulcrumHost node, string owner = "store1.0") => Path.Combine(node.StateDirectory, "launcher/volumes", owner, "data");
+    private static string VolumeOn(FulcrumHost node, string owner = "store1.0") =>
+        Path.Combine(node.StateDirectory, "launcher/volumes", owner, "data");
 
     private static double Median(IEnumerable<double> values) => values.Order().ElementAt(Runs / 2);
 
@@ -127,7 +128,7 @@ internal sealed class MoveCosts(LabFlock flock, CruxScheduler crux, Cancellation
         [
             Ratio("the client's gap in a move", Median(moves.Select(it => it.Gap)), restart, "in a restart", "s", 2),
             Ratio("the whole move", Median(moves.Select(it => it.Whole)), Median(copies), "for rsync and sync, without TLS", "s", 1.3),
-            Ratio($"peak memory of both nodes for {mebibytes * FilesPerMebibyte} files", large, small, "for a tenth of the files and bytes", "MiB", 1.5),
+            Ratio($"peak memory of both nodes for {mebibytes * FilesPerMebibyte} files", large, small, "for a tenth", "MiB", 1.5),
             Ratio("the gap when the 1% is spread over all files, in one run", scattered.Gap, restart, "in a restart", "s", aim: null),
         ];
     }

@@ -24,7 +24,8 @@ internal static class ProcessFamily
                 return null;
             var line = File.ReadAllText($"{folder}/stat");
             var fields = line[(line.LastIndexOf(')') + 2)..].Split(' ');
-            return new(pid, int.Parse(fields[ParentField], CultureInfo.InvariantCulture), long.Parse(fields[PagesField], CultureInfo.InvariantCulture));
+            return new(pid, int.Parse(fields[ParentField], CultureInfo.InvariantCulture),
+                long.Parse(fields[PagesField], CultureInfo.InvariantCulture));
         }
         catch (IOException)
         {

@@ -38,7 +38,8 @@ internal static class VolumeMoveCommand
             if (!request.Cancel)
                 await DemandBegunAsync(client, reply, request.Volume, stop);
             return await waiting.FinishAsync(
-                client, reply, done, waiting.IsAsked(client.Run), watched, state => VolumeMoves.Judge(state, request.Volume, request.Cancel), stop);
+                client, reply, done, waiting.IsAsked(client.Run), watched,
+                state => VolumeMoves.Judge(state, request.Volume, request.Cancel), stop);
         }));
         return command;
     }

@@ -10,7 +10,8 @@ namespace Crux.Cli.Placement;
 internal static class VolumeMoves
 {
     /// <summary>A volume's last move; null if it has none.</summary>
-    public static MoveState? Find(PlacementState state, string id) => state.Volumes.FirstOrDefault(it => it.Id == id && it.Move is not null)?.Move;
+    public static MoveState? Find(PlacementState state, string id) =>
+        state.Volumes.FirstOrDefault(it => it.Id == id && it.Move is not null)?.Move;
 
     /// <summary>From the decision to stop the instance until it served again; null if it did not stop, or the move has not ended.</summary>
     public static long? GapMsOf(VolumeMove move) =>
@@ -24,7 +25,8 @@ internal static class VolumeMoves
         var phrase = move.Phase switch
         {
             MovePhase.Requested => "is about to move",
-            MovePhase.Copying => $"is being copied to {move.To}: {copied}{(move.Bytes > state.CopiedBytes ? $" of {DiskText.Size(move.Bytes)}" : "")}",
+            MovePhase.Copying =>
+                $"is being copied to {move.To}: {copied}{(move.Bytes > state.CopiedBytes ? $" of {DiskText.Size(move.Bytes)}" : "")}",
             MovePhase.Cutover when IsInLastPass(move) => $"is stopped, and its last changes go to {move.To}: {copied} in all",
             MovePhase.Cutover => $"is copied to {move.To}: {copied}",
             MovePhase.Starting => $"is on {move.To}, where its instance does not serve yet",
@@ -33,7 +35,8 @@ internal static class VolumeMoves
             MovePhase.Done => $"has moved from {move.From} to {move.To}",
             _ => $"stays where it is. {move.Problem.TrimEnd('.')}",
         };
-        return state.WaitsFor.Length > 0 && move.IsUnderWay() && !IsInLastPass(move) ? $"{phrase}; waiting for {state.WaitsFor.TrimEnd('.')}" : phrase;
+        var waits = state.WaitsFor.Length > 0 && move.IsUnderWay() && !IsInLastPass(move);
+        return waits ? $"{phrase}; waiting for {state.WaitsFor.TrimEnd('.')}" : phrase;
     }
 
     public static WaitVerdict Judge(PlacementState state, string id, bool isCancelled)
@@ -48,13 +51,16 @@ internal static class VolumeMoves
     /// <param name="seen">The volumes that were on the node at an earlier look. It gets those that are there now.</param>
     public static WaitVerdict JudgeDrain(PlacementState state, NodeId node, ISet<string> seen)
     {
-        var leaving = state.Volumes.Where(it => it.Move is { Record: { FromId.Length: NodeId.SizeBytes } move } && NodeId.Read(move.FromId.Span) == node)
-            .Where(it => it.Move.Record.IsUnderWay() || it.Move.Record is { Phase: MovePhase.Undone, ForDrain: true } || seen.Contains(it.Id)).ToList();
+        var leaving = state.Volumes
+            .Where(it => it.Move is { Record: { FromId.Length: NodeId.SizeBytes } move } && NodeId.Read(move.FromId.Span) == node)
+            .Where(it => it.Move.Record.IsUnderWay() || it.Move.Record is { Phase: MovePhase.Undone, ForDrain: true } || seen.Contains(it.Id))
+            .ToList();
         seen.UnionWith(leaving.Select(it => it.Id));
         // All volumes of an instance have one move.
         var moves = leaving.DistinctBy(it => OwnerOf(it.Id)).Select(it => (it.Move.Record, Verdict: Judge(state, it.Id, it.Move))).ToList();
         var ended = moves.Where(it => it.Verdict.IsDone).Select(it => it.Verdict.Progress).ToList();
-        var open = moves.Where(it => it.Record.IsUnderWay()).OrderBy(it => it.Record.Phase == MovePhase.Requested).Select(it => it.Verdict).ToList();
+        var open = moves.Where(it => it.Record.IsUnderWay()).OrderBy(it => it.Record.Phase == MovePhase.Requested)
+            .Select(it => it.Verdict).ToList();
         if (open is [var first, ..])
         {
             return (open.Find(it => it.Problem is not null) ?? first) with

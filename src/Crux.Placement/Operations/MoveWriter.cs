@@ -47,7 +47,8 @@ internal sealed class MoveWriter(NodeContext node, IntentReader reader)
         var asked = new HashSet<string>();
         for (var batch = new List<(string Owner, InfoTransaction Change)>(); ; asked.UnionWith(batch.Select(it => it.Owner)))
         {
-            var written = await WriteAsync(intent => (batch = [.. ListRequests(intent).Take(MaxWrites)]).ConvertAll(it => it.Change), cancellationToken);
+            var written = await WriteAsync(
+                intent => (batch = [.. ListRequests(intent).Take(MaxWrites)]).ConvertAll(it => it.Change), cancellationToken);
             if (!written.Changed)
                 break;
             reply.MergeFrom(written);

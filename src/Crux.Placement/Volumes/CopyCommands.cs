@@ -53,7 +53,8 @@ internal static partial class CopyCommands
     ];
 
     /// <summary>None of these follows a link, names a path or changes a file.</summary>
-    [GeneratedRegex(@"^(-[lHogDtpAXrSni]+e[0-9]*\.[A-Za-z0-9]*|--(numeric-ids|inplace|timeout=[0-9]+|log-format=%i))\z", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"^(-[lHogDtpAXrSni]+e[0-9]*\.[A-Za-z0-9]*|--(numeric-ids|inplace|timeout=[0-9]+|log-format=%i))\z",
+        RegexOptions.ExplicitCapture)]
     private static partial Regex ServerOption { get; }
 
     [GeneratedRegex("No space left|quota exceeded|Permission denied|not permitted|not supported|Read-only file|Input/output error")]
@@ -92,7 +93,8 @@ internal static partial class CopyCommands
     {
         string[] owners = hasOwners ? ["--owner", "--group"] : [];
         string[] dry = kind == CopyKind.Comparison ? ["--dry-run", $"--out-format={Difference}%i %n"] : [];
-        var run = RunOf(duty, ["sh", "-c", ClientScript, "sh", .. Options, .. owners, .. dry, .. duty.Volumes.Select(name => $"peer:{name}"), "."]);
+        var sources = duty.Volumes.Select(name => $"peer:{name}");
+        var run = RunOf(duty, ["sh", "-c", ClientScript, "sh", .. Options, .. owners, .. dry, .. sources, "."]);
         run.Environment["RSYNC_RSH"] = Relay;
         // So that the flush after the last pass has little to do.
         run.Environment["FLUSH"] = kind == CopyKind.Early ? "yes" : "";
@@ -109,5 +111,6 @@ internal static partial class CopyCommands
 
     private static IEnumerable<string> PathsOf(MoveDuty duty) => duty.Volumes.Select(name => $"./{name}");
 
-    private static VolumeRun RunOf(MoveDuty duty, string[] command) => new() { Owner = duty.Owner, Names = { duty.Volumes }, Command = { command } };
+    private static VolumeRun RunOf(MoveDuty duty, string[] command) =>
+        new() { Owner = duty.Owner, Names = { duty.Volumes }, Command = { command } };
 }

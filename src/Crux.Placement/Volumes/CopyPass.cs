@@ -7,7 +7,9 @@ using Grpc.Core;
 
 namespace Crux.Placement.Volumes;
 
-/// <summary>Brings an incoming copy up to date once. The old node lists its files, this one marks those that may differ, and rsync copies.</summary>
+/// <summary>
+/// Brings an incoming copy up to date once. The old node lists its files, this one marks those that may differ, and rsync copies.
+/// </summary>
 /// <param name="received">Gets the size of each piece that arrives.</param>
 internal sealed class CopyPass(MoveDuty duty, VolumeAccess access, MovePeers.MovePeersClient peer, FileLedger ledger, Action<int> received)
 {
@@ -52,8 +54,10 @@ internal sealed class CopyPass(MoveDuty duty, VolumeAccess access, MovePeers.Mov
     private static async Task<string?> ReadLineAsync(VolumeProcess process, CancellationToken cancellationToken)
     {
         var line = new byte[MaxLineBytes];
-        for (var length = 0; length < line.Length && await CopyStreams.ReadAsync(process, line.AsMemory(length, 1), cancellationToken) > 0; length++)
+        for (var length = 0; length < line.Length; length++)
         {
+            if (await CopyStreams.ReadAsync(process, line.AsMemory(length, 1), cancellationToken) == 0)
+                break;
             if (line[length] == '\n')
                 return Encoding.UTF8.GetString(line, 0, length);
         }

@@ -29,7 +29,8 @@ internal sealed class MovePeersService(MoveDriver driver, NodeContext node) : Mo
             await AnswerAsync(process, responseStream, token);
         });
 
-    public override Task Sync(IAsyncStreamReader<CopyPart> requestStream, IServerStreamWriter<CopyPart> responseStream, ServerCallContext context) =>
+    public override Task Sync(
+        IAsyncStreamReader<CopyPart> requestStream, IServerStreamWriter<CopyPart> responseStream, ServerCallContext context) =>
         ExplainingAsync(async () =>
         {
             var token = context.CancellationToken;
@@ -40,7 +41,8 @@ internal sealed class MovePeersService(MoveDriver driver, NodeContext node) : Mo
             await using var process = await driver.Access!.StartAsync(run, token);
             await Loops.UntilFirstEndsAsync(token, ending => AnswerAsync(process, responseStream, ending), async ending =>
             {
-                while (await requestStream.MoveNext(ending) && await CopyStreams.TryWriteAsync(process, requestStream.Current.Data.Memory, ending))
+                while (await requestStream.MoveNext(ending)
+                    && await CopyStreams.TryWriteAsync(process, requestStream.Current.Data.Memory, ending))
                 {
                 }
                 process.EndInput();
@@ -58,7 +60,8 @@ internal sealed class MovePeersService(MoveDriver driver, NodeContext node) : Mo
         {
             throw PlacementFault.Refused(problem.Message);
         }
-        catch (Exception problem) when (problem is InstanceRefusedException or IOException or OperationCanceledException or InvalidOperationException)
+        catch (Exception problem)
+            when (problem is InstanceRefusedException or IOException or OperationCanceledException or InvalidOperationException)
         {
             throw new RpcException(new Status(StatusCode.Unavailable, problem.Message));
         }

@@ -68,7 +68,8 @@ internal sealed class MovePhases(string name, int index, Situation situation, Pl
         var bindings = MoveRecords.BindingsOf(situation.Intent, moves.OwnerOf(index));
         var copies = moves.CopiesOn(From, index);
         // Of those that wait, the lowest index goes first.
-        var ahead = moves.Records.Where(it => it.Key != index && it.Value.IsUnderWay() && (it.Value.Phase != MovePhase.Requested || it.Key < index));
+        var ahead = moves.Records
+            .Where(it => it.Key != index && it.Value.IsUnderWay() && (it.Value.Phase != MovePhase.Requested || it.Key < index));
         if (ahead.Select(it => moves.OwnerOf(it.Key)).FirstOrDefault() is { } other)
             return Wait($"the move of {other}");
         if (FindDelay() is { } delay)

@@ -13,7 +13,8 @@ public sealed class FileLedgerTests
         Assert.Equal("", Unchanged(ledger, "T 1 5.0 ./a", "T 2 5.0 ./b", "T 3 5.0 ./c", "U 4 5.0 ./d", "T 5 5.0 ./e ./f"));
         Assert.Equal("", Unchanged(ledger, "T 1 5.0 ./a", "T 2 5.0 ./b", "T 3 5.0 ./c", "U 4 5.0 ./d", "T 5 5.0 ./e ./f"));
         ledger.EndPass();
-        Assert.Equal("./a,./e ./f", Unchanged(ledger, "T 1 5.0 ./a", "T 2 5.1 ./b", "T 9 5.0 ./c", "T 4 5.0 ./d", "T 5 5.0 ./e ./f", "T 2 5.0 ./g"));
+        Assert.Equal("./a,./e ./f",
+            Unchanged(ledger, "T 1 5.0 ./a", "T 2 5.1 ./b", "T 9 5.0 ./c", "T 4 5.0 ./d", "T 5 5.0 ./e ./f", "T 2 5.0 ./g"));
     }
 
     [Fact]

@@ -11,7 +11,8 @@ public sealed class MoveFaultTests
     private const int Steps = 20;
 
     private static readonly string[] Faults =
-        ["source dies", "target dies", "source is cut off", "target is cut off", "leader dies", "disk fills", "store is down", "stale share", "cancel"];
+        ["source dies", "target dies", "source is cut off", "target is cut off", "leader dies",
+         "disk fills", "store is down", "stale share", "cancel"];
 
     public static TheoryData<string> AllFaults => [.. Faults];
 

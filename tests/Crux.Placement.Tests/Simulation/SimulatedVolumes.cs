@@ -72,7 +72,8 @@ internal sealed class SimulatedVolumes(SimulatedNode node)
     {
         var key = (duty.Owner, duty.Id);
         var isLast = duty.Task == MoveTask.Finish;
-        if (_incoming.TryAdd(key, new Copy(duty.Volumes, 0, false)) || _incoming[key].IsComplete || _stages.GetValueOrDefault(key) == CopyStage.Failed)
+        if (_incoming.TryAdd(key, new Copy(duty.Volumes, 0, false)) || _incoming[key].IsComplete
+            || _stages.GetValueOrDefault(key) == CopyStage.Failed)
             return;
         var from = source.Disk;
         if (IsFull || !source.IsPowered)

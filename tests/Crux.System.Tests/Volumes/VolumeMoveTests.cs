@@ -70,7 +70,8 @@ public sealed class VolumeMoveTests
         await shell.RunAsync($"mkdir -p {incoming}; mount -t tmpfs -o size=200m small {incoming}; touch {BusyDatabase.PathOn(source)}/hold-stop");
         await flock.CruxAsync("volume", "move", BusyDatabase.Volume, "--to", target.Name);
         await WhenMoveAsync(flock, "cutover");
-        await shell.RunAsync($"cat /dev/zero >{incoming}/filler || true; cd {BusyDatabase.PathOn(source)}; head -c 9M /dev/urandom >more; chmod 644 more; rm hold-stop");
+        await shell.RunAsync($"cat /dev/zero >{incoming}/filler || true");
+        await shell.RunAsync($"cd {BusyDatabase.PathOn(source)}; head -c 9M /dev/urandom >more; chmod 644 more; rm hold-stop");
         Assert.Contains("No space left", (await WhenMoveAsync(flock, "undone")).GetProperty("problem").GetString());
         Assert.Equal(source, await database.CheckAsync());
         await shell.UntilAsync($"test $(ls {incoming} | wc -l) = 1");
@@ -104,7 +105,8 @@ public sealed class VolumeMoveTests
         var (second, third) = (flock.Nodes.First(node => node != first), flock.Nodes.Last(node => node != first));
         await In(first).RunAsync(Fill);
         var tree = await In(first).RunAsync(Describe);
-        Assert.Contains("No connected node is called nowhere", await flock.CruxAsync(5, "volume", "move", BusyDatabase.Volume, "--to", "nowhere"));
+        Assert.Contains("No connected node is called nowhere",
+            await flock.CruxAsync(5, "volume", "move", BusyDatabase.Volume, "--to", "nowhere"));
 
         var moved = await flock.CruxAsync("volume", "move", BusyDatabase.Volume, "--to", second.Name, "--wait");
         Assert.Matches($@"has moved from {first.Name} to {second.Name}, with a gap of \d", moved);
@@ -117,7 +119,8 @@ public sealed class VolumeMoveTests
 
         // Back over its old copy.
         await flock.CruxAsync("node", "drain", third.Name);
-        Assert.Contains($"has moved from {second.Name} to {first.Name}", await flock.CruxAsync("node", "drain", second.Name, "--move-volumes", "--wait"));
+        Assert.Contains($"has moved from {second.Name} to {first.Name}",
+            await flock.CruxAsync("node", "drain", second.Name, "--move-volumes", "--wait"));
         Assert.Equal(first, await database.CheckAsync());
         await In(first).RunAsync($"""
             crux node undrain {second.Name}; crux node undrain {third.Name}
@@ -200,10 +203,12 @@ public sealed class VolumeMoveTests
     }
 
     private static async Task<JsonElement> WhenMoveAsync(RunningFlock flock, string phase, Func<JsonElement, bool>? holds = null) =>
-        MoveIn(await flock.WhenJsonAsync(["volume", "ls"], answer => MoveIn(answer) is var move && PhaseOf(move) == phase && holds?.Invoke(move) != false));
+        MoveIn(await flock.WhenJsonAsync(["volume", "ls"],
+            answer => MoveIn(answer) is var move && PhaseOf(move) == phase && holds?.Invoke(move) != false));
 
     private static JsonElement MoveIn(JsonElement answer) => answer.GetProperty("volumes").EnumerateArray()
-        .Select(volume => volume.TryGetProperty("move", out var move) ? move : default).FirstOrDefault(move => move.ValueKind == JsonValueKind.Object);
+        .Select(volume => volume.TryGetProperty("move", out var move) ? move : default)
+        .FirstOrDefault(move => move.ValueKind == JsonValueKind.Object);
 
     private static string? PhaseOf(JsonElement move) => move.ValueKind == JsonValueKind.Object ? move.GetProperty("phase").GetString() : null;
 }
