@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Crux.Ingress.Certificates;
 using Crux.Ingress.Operations;
@@ -132,6 +133,21 @@ public sealed class CertificateTests
             var problem = Record.Exception(() => PemCertificate.Read(damaged, damaged, Start));
             Assert.True(problem is null or FormatException, $"{problem}\n{damaged}");
         }
+    }
+
+    [Theory]
+    [InlineData(2048, 1, "1.3.6.1.5.5.7.3.1", "valid only from")]
+    [InlineData(1024, 0, "1.3.6.1.5.5.7.3.1", "too short")]
+    [InlineData(2048, 0, "1.3.6.1.5.5.7.3.2", "not for servers")]
+    public void A_certificate_that_clients_would_refuse_is_not_taken(int bits, int days, string use, string reason)
+    {
+        using var key = RSA.Create(bits);
+        var request = new CertificateRequest("CN=shop", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(use)], critical: false));
+        using var leaf = request.CreateSelfSigned(Start.AddDays(days), Start.AddDays(90));
+
+        var problem = Assert.Throws<FormatException>(() => PemCertificate.Read(leaf.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem(), Start));
+        Assert.Contains(reason, problem.Message);
     }
 
     [Fact]

@@ -52,6 +52,8 @@ internal static class ApplyCommand
         if (!waits)
             await Waiting.DemandTakenAsync(client, reply, watched, cancellationToken);
         var done = reply.Changed ? $"Applied the list '{file.Name}', with {PlacementText.Count(file.List.Services.Count, "service")}." : $"The list '{file.Name}' is unchanged.";
-        return await waiting.FinishAsync(client, reply, done, waits, watched, state => rollouts.OfList(state, file.List.Services.Count), cancellationToken);
+        return await waiting.FinishAsync(
+            client, reply, done, waits, watched, state => rollouts.OfList(state, file.List.Services.Count), cancellationToken,
+            verdict => Ingress.IngressWait.ConfirmAsync(client, file.List, verdict, waiting.LimitOf(client.Run), cancellationToken));
     }
 }

@@ -13,13 +13,14 @@ internal static class ChangeCommands
         var waiting = new Waiting("its processes have exited");
         var command = new TaughtCommand("delete", "Deletes a list, and stops what it ran.") { Examples = [("crux delete shop --wait", "what was published stays")] };
         var project = new Compose.ProjectOptions(command, "LIST", "A name from 'crux lists', or a Compose file");
+        command.Add(options.AllowStop);
         waiting.AddTo(command);
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
         {
             var name = project.NamesProject(client.Run, mustExist: true)
                 ? Compose.ProjectList.NameOf(client.Run, project.Read(client.Run))
                 : ListsCommand.NameOf(project.PathIn(client.Run));
-            var reply = await client.Calls.DeleteAsync(new NameRequest { Name = name }, client.Options(stop));
+            var reply = await client.Calls.DeleteAsync(new NameRequest { Name = name, AllowStop = client.Run.AllowsStop }, client.Options(stop));
             var watched = new StateRequest { List = name, IncludeAbsent = true };
             return await waiting.FinishAsync(
                 client, reply, $"Deleted the list '{name}'.", waiting.IsAsked(client.Run), watched, WaitVerdict.OfDeletion, stop);

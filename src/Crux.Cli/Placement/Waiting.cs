@@ -68,8 +68,10 @@ internal sealed class Waiting(string until, bool mayForce = false)
     /// <summary>Says what was changed, waits if <paramref name="waits"/>, and gives the answer.</summary>
     /// <param name="done">The sentence that says what was changed.</param>
     /// <param name="watched">The part of proctor's state that <paramref name="judge"/> needs.</param>
+    /// <param name="confirm">Waits for what proctor does not know, once its own part is done.</param>
     public async Task<int> FinishAsync(
-        PlacementClient client, IntentReply reply, string done, bool waits, StateRequest watched, Func<PlacementState, WaitVerdict> judge, CancellationToken cancellationToken)
+        PlacementClient client, IntentReply reply, string done, bool waits, StateRequest watched, Func<PlacementState, WaitVerdict> judge, CancellationToken cancellationToken,
+        Func<WaitVerdict, Task<WaitVerdict>>? confirm = null)
     {
         var run = client.Run;
         if (run.Parsed.GetValue(_force))
@@ -86,6 +88,8 @@ internal sealed class Waiting(string until, bool mayForce = false)
         try
         {
             var (state, verdict) = await WaitAsync(client, reply.Revision, watched, judge, cancellationToken);
+            if (verdict.IsDone && confirm is not null)
+                verdict = await confirm(verdict);
             var rollouts = verdict.Rollouts.Zip(await ReadLastOutputsAsync(client, verdict.Rollouts, cancellationToken)).ToList();
             var instances = run.IsJson && SummaryText.IsAbridged(state)
                 ? await ReadAllAsync(client, watched, cancellationToken)

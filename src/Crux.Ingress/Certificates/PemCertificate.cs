@@ -11,6 +11,11 @@ internal static class PemCertificate
     /// <summary>A longer chain or key is refused.</summary>
     public const int MaxLength = 64 << 10;
 
+    private const string ServerAuth = "1.3.6.1.5.5.7.3.1";
+
+    /// <summary>The issuer's clock may be ahead by so much.</summary>
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
+
     /// <summary>The record without its reference, and the key as PKCS #8. The chain may be in any order, and may hold the key too.</summary>
     /// <exception cref="FormatException">The message says what is wrong, and quotes nothing of the key.</exception>
     public static (StoredCertificate Stored, string Key) Read(string chain, string key, DateTimeOffset now)
@@ -64,8 +69,8 @@ internal static class PemCertificate
     {
         var leaf = all.FirstOrDefault(certificate => Fits(certificate.ExportCertificatePem(), key))
             ?? throw new FormatException("The key belongs to none of the certificates, or is neither RSA nor ECDSA.");
-        if (leaf.NotAfter <= now)
-            throw new FormatException($"The certificate expired on {leaf.NotAfter.ToUniversalTime():yyyy-MM-dd}.");
+        if (FindFault(leaf, now) is { } fault)
+            throw new FormatException(fault);
         using var joined = X509Certificate2.CreateFromPem(leaf.ExportCertificatePem(), key);
         using var secret = (AsymmetricAlgorithm?)joined.GetECDsaPrivateKey() ?? joined.GetRSAPrivateKey()
             ?? throw new FormatException("The key is neither RSA nor ECDSA.");
@@ -74,6 +79,23 @@ internal static class PemCertificate
         return stored.Names.Count > 0
             ? (stored, secret.ExportPkcs8PrivateKeyPem())
             : throw new FormatException("The certificate has no host name among its subject alternative names, so browsers would refuse it.");
+    }
+
+    // Such a certificate would take the place of one that works.
+    private static string? FindFault(X509Certificate2 leaf, DateTimeOffset now)
+    {
+        if (leaf.NotAfter <= now)
+            return $"The certificate expired on {leaf.NotAfter.ToUniversalTime():yyyy-MM-dd}.";
+        if (leaf.NotBefore > now + ClockTolerance)
+            return $"The certificate is valid only from {leaf.NotBefore.ToUniversalTime():yyyy-MM-dd HH:mm} UTC. Put it then.";
+        using var rsa = leaf.GetRSAPublicKey();
+        using var curve = leaf.GetECDsaPublicKey();
+        if (rsa?.KeySize < 2048 || curve?.KeySize < 256)
+            return "The key is too short for TLS. Use RSA with at least 2048 bits, or ECDSA with at least 256.";
+        var uses = leaf.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault()?.EnhancedKeyUsages;
+        return uses?.Cast<Oid>().Any(use => use.Value == ServerAuth) == false
+            ? "The certificate is not for servers: its extended key usage lacks serverAuth."
+            : null;
     }
 
     private static X509Certificate2Collection ReadChain(string chain)

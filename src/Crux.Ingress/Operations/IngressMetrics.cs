@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using Crux.Ingress.Certificates;
+using Crux.Ingress.Serving;
 using Crux.Ingress.Tables;
 
 namespace Crux.Ingress.Operations;
@@ -28,9 +29,9 @@ internal sealed class IngressMetrics : IDisposable
 
     private IEnumerable<(KeyValuePair<string, object?>[] Tags, RouteReport Report)> ListCounted() =>
         from route in _tables.Table?.Routes.Append(new()) ?? []
-        let report = _totals.Of(route.Host + route.Path)
+        let report = _totals.Of(RouteCounter.NameOf(route))
         where report is not null
-        select (new[] { Tag("crux.route", report.Route), Tag("crux.service", route.Service) }, report);
+        select (new[] { Tag("crux.route", route.Host + route.Path), Tag("crux.service", route.Service) }, report);
 
     private IEnumerable<Measurement<long>> ListRequests() => ListCounted().SelectMany(it => it.Report.Statuses.Index().Where(status => status.Item > 0)
         .Select(status => new Measurement<long>(status.Item, [.. it.Tags, Tag("crux.status", $"{status.Index + 1}xx")])));

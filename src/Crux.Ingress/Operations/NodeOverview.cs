@@ -27,13 +27,15 @@ internal sealed class NodeOverview(NodeContext node, TableDriver tables, Totals 
         (self.HttpPort, self.HttpsPort) = (table.Settings.HttpPort, table.Settings.HttpsPort);
         self.State = !_gateway.IsConnected ? "starting"
             : _gateway.Listening.IngressProblems.Count > 0 ? "failing"
+            : !_gateway.Listening.IngressPorts.SequenceEqual([self.HttpPort, self.HttpsPort]) ? "starting"
             : table.Draining ? "draining"
             : "serving";
         var certificates = StatesOf(table);
         var routes = table.Routes.Where(route => Matches(route.Service, request.Horde, request.Service)).ToList();
         var hosts = routes.Where(route => !route.Plain).Select(route => route.Host).Distinct().ToList();
+        var undelivered = routes.GroupBy(route => route.Service).Select(own => own.Select(FindTrouble).FirstOrDefault(it => it is not null));
         var troubles = ListOwnTroubles(name, hosts.Exists(host => certificates.Of(host).Ordering))
-            .Concat(hosts.Select(certificates.FindTrouble)).Concat(routes.DistinctBy(route => route.Service).Select(FindTrouble));
+            .Concat(hosts.Select(certificates.FindTrouble)).Concat(undelivered);
         overview.Troubles.AddRange(troubles.OfType<IngressTrouble>().Take(MaxTroubles));
         if (request.OnlyTroubles)
             return overview;
@@ -65,14 +67,14 @@ internal sealed class NodeOverview(NodeContext node, TableDriver tables, Totals 
             yield return new() { Code = "ingress-lego", Text = $"{name} can't order certificates.", Advice = "Run 'apt-get install lego' there." };
     }
 
-    private IngressTrouble? FindTrouble(TableRoute route) => totals.Of(route.Host + route.Path) is { Problem.Length: > 0 } report
+    private IngressTrouble? FindTrouble(TableRoute route) => totals.Of(RouteCounter.NameOf(route)) is { Problem.Length: > 0 } report
         ? new() { Code = "ingress-route", Text = $"The last request for {route.Host}{route.Path} was not delivered. {report.Problem}" }
         : null;
 
     private RouteState Describe(TableRoute route, CertificateStates certificates)
     {
         var offered = node.Reeve.TryFind(Selector.Parse(route.Service), out var answer) ? answer.Ranked.Offered : [];
-        var counted = totals.Of(route.Host + route.Path);
+        var counted = totals.Of(RouteCounter.NameOf(route));
         return new RouteState
         {
             Host = route.Host,

@@ -1,3 +1,4 @@
+using Crux.Ingress.Serving;
 using Crux.Scheduling;
 
 namespace Crux.Ingress.Operations;
@@ -64,7 +65,7 @@ internal sealed class Totals
     private void Sweep(IngressTable? table, Instant now)
     {
         _sweepAt = now + (KeepTime / 10);
-        foreach (var route in _routes.Keys.Except((table?.Routes ?? []).Select(it => it.Host + it.Path).Append("")).ToList())
+        foreach (var route in _routes.Keys.Except((table?.Routes ?? []).Select(RouteCounter.NameOf).Append("")).ToList())
             _routes.Remove(route);
         foreach (var (service, instances) in _instances)
         {

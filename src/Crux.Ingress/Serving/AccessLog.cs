@@ -22,6 +22,7 @@ internal sealed class AccessLog(GatewayFolder folder)
     private readonly Lock _gate = new();
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private List<AccessLine> _waiting = [], _spare = [];
+    private bool _mayBeTorn;
 
     /// <summary>The present file, then the earlier one.</summary>
     public static string[] FilesIn(GatewayFolder folder) => [Path.Combine(folder.Root, "access.log"), Path.Combine(folder.Root, "access.log.1")];
@@ -55,6 +56,9 @@ internal sealed class AccessLog(GatewayFolder folder)
     private void Write(List<AccessLine> lines)
     {
         _buffer.ResetWrittenCount();
+        // A failed write may have left half a line, which must not swallow the next.
+        if (_mayBeTorn)
+            _buffer.Write("\n"u8);
         using var json = new Utf8JsonWriter(_buffer, new() { SkipValidation = true });
         foreach (var line in lines)
         {
@@ -81,10 +85,12 @@ internal sealed class AccessLog(GatewayFolder folder)
                 File.Move(files[0], files[1], overwrite: true);
             using var file = Libc.Open(files[0], Libc.WriteOnly | Libc.Create | Append);
             Libc.Write(file, _buffer.WrittenSpan, _buffer.WrittenCount);
+            _mayBeTorn = false;
         }
         catch (IOException)
         {
             // A full disk must not keep routes from serving. 'crux status' names it.
+            _mayBeTorn = true;
         }
     }
 }

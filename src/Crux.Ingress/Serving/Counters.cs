@@ -12,7 +12,7 @@ internal sealed class Counters
     /// <summary>For requests that have no route. Their host names are not kept, because clients choose them.</summary>
     public RouteCounter Unrouted { get; } = new("");
 
-    public RouteCounter Of(TableRoute route) => _routes.GetOrAdd(route.Host + route.Path, name => new(name));
+    public RouteCounter Of(TableRoute route) => _routes.GetOrAdd(RouteCounter.NameOf(route), name => new(name));
 
     /// <param name="id">Empty for an instance that nobody has placed. No rollout asks about those.</param>
     public InstanceCounter Of(string service, string id) => id.Length == 0 ? new(service, id) : _instances.GetOrAdd(id, _ => new(service, id));

@@ -56,7 +56,7 @@ internal sealed class IngressServer : HttpSide
         _sites.Take(node.Facts);
         var log = new AccessLog(folder);
         var forwarder = new Forwarder(_application.Services.GetRequiredService<IHttpForwarder>());
-        _application.Run(new RequestHandler(_sites, forwarder, _counters, log, retiring).HandleAsync);
+        _application.Run(new RequestHandler(_sites, forwarder, _counters, log, this, retiring).HandleAsync);
         _running = Task.WhenAll(log.RunAsync(_ending.Token), FollowAsync(node));
     }
 

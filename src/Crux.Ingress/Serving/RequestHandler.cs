@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Crux.Picket.Gateway;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -8,7 +9,8 @@ namespace Crux.Ingress.Serving;
 
 /// <summary>Answers one request: by itself, or through its route.</summary>
 /// <remarks>Thread-safe. Its own answers say nothing about the flock.</remarks>
-internal sealed class RequestHandler(SiteDriver sites, Forwarder forwarder, Counters counters, AccessLog log, CancellationToken retiring)
+internal sealed class RequestHandler(
+    SiteDriver sites, Forwarder forwarder, Counters counters, AccessLog log, HttpSide server, CancellationToken retiring)
 {
     public const string HealthPath = "/.crux/health", ChallengePath = "/.well-known/acme-challenge/";
 
@@ -23,15 +25,17 @@ internal sealed class RequestHandler(SiteDriver sites, Forwarder forwarder, Coun
         var path = request.Path.Value ?? "";
         if (path == HealthPath)
         {
-            await AnswerAsync(context, site.Table.Draining ? StatusCodes.Status503ServiceUnavailable : StatusCodes.Status200OK);
+            var isUnfit = site.Table.Draining || server.LacksPort;
+            await AnswerAsync(context, isUnfit ? StatusCodes.Status503ServiceUnavailable : StatusCodes.Status200OK);
             return;
         }
         var connection = context.Features.GetRequiredFeature<ClientConnection>();
         var (client, isSecure) = site.Forwarded.Rewrite(request.Headers, connection.Address, connection.Text, connection.IsTls);
         var name = RouteTable<ServedRoute>.NameOf(request.Headers.Host.ToString());
-        var route = site.Routes.Find(name, path);
+        var token = FindToken(site, name, path);
+        var route = token is null ? site.Routes.Find(name, path) : null;
         var outcome = new Outcome(null, 0, "");
-        if (FindToken(site, name, path) is { } token)
+        if (token is not null)
             await AnswerAsync(context, StatusCodes.Status200OK, $"{token}.{site.Table.Thumbprint}");
         else if (route is null)
             await AnswerAsync(context, StatusCodes.Status404NotFound);
@@ -57,8 +61,9 @@ internal sealed class RequestHandler(SiteDriver sites, Forwarder forwarder, Coun
 
     private static Task RedirectAsync(HttpContext context, string name, TableSettings settings)
     {
-        // A client that names no port has come through something that maps the usual ones.
-        var isDirect = context.Request.Headers.Host.ToString().EndsWith($":{settings.HttpPort}", StringComparison.Ordinal);
+        // Any other client has come through something that maps the usual ports.
+        var isDirect = context.Request.Headers.Host.ToString().EndsWith($":{settings.HttpPort}", StringComparison.Ordinal)
+            || settings is { HttpPort: 80, Proxies.Count: 0 };
         var port = isDirect && settings.HttpsPort != 443 ? $":{settings.HttpsPort}" : "";
         context.Response.Headers.Location = $"https://{name}{port}{context.Request.Path.ToUriComponent()}{context.Request.QueryString}";
         return AnswerAsync(context, StatusCodes.Status308PermanentRedirect);

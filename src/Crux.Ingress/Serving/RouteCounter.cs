@@ -10,6 +10,9 @@ internal sealed class RouteCounter(string route)
     private volatile string _problem = "";
     private volatile bool _hasNews;
 
+    /// <summary>It has the service, so that the counts begin anew when a route goes to another.</summary>
+    public static string NameOf(TableRoute route) => $"{route.Service} {route.Host}{route.Path}";
+
     /// <param name="problem">Why it was not delivered; empty if it was.</param>
     public void Count(int status, double milliseconds, string problem)
     {

@@ -27,6 +27,18 @@ internal sealed class RouteClaims
         return own.Select(it => FindMissingPort(it.Service, it.Route) ?? claims.Add(it.Service.Name, it.Route)).FirstOrDefault(it => it is not null);
     }
 
+    /// <summary>Says so if a change removes the <c>ingress</c> statement while services still have routes; otherwise null.</summary>
+    public static string? FindLoss(IntentSnapshot before, IntentSnapshot after)
+    {
+        if (before.IngressList is not { } list || after.IngressList is not null)
+            return null;
+        var routed = RoutesOf(after.Services).Select(it => it.Service.Name).Distinct().ToList();
+        var others = routed.Count > 1 ? $" and {routed.Count - 1} more" : "";
+        return routed.Count == 0 ? null
+            : $"Nothing was changed. Without the 'ingress' statement of '{list.Name}', no node serves the routes of {Describe(routed[0])}{others}. "
+                + "Apply the list with only that statement, or add --allow-stop.";
+    }
+
     /// <summary>Gives a route to a service. Returns why it can't have it, or null.</summary>
     public string? Add(string service, RouteLine route)
     {

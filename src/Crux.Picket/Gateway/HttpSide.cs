@@ -10,6 +10,9 @@ internal abstract class HttpSide : IAsyncDisposable
     /// <param name="retiring">Asks clients to take their next request to a new connection, which the successor gets.</param>
     public delegate Task<HttpSide> Starter(NodeLink node, Dialer dialer, GatewayFolder folder, CancellationToken retiring);
 
+    /// <summary>Whether one of its ports can't be opened.</summary>
+    public bool LacksPort { get; set; }
+
     /// <summary>Serves a client until its connection ends.</summary>
     public abstract Task ServeAsync(Socket socket, bool isTls);
 

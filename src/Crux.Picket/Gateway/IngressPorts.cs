@@ -38,6 +38,8 @@ internal sealed class IngressPorts(ListenerTable table, string launcherFolder, F
                 () => OpenAsync(new IPEndPoint(host, port), listening),
                 (sockets, token) => table.AcceptAsync(sockets[0], MaxConnections, socket => side.ServeAsync(socket, isTls), token));
         }
+        listening.IngressPorts.AddRange([ingress.HttpPort, ingress.HttpsPort]);
+        side.LacksPort = listening.IngressProblems.Count > 0;
         return names;
     }
 

@@ -31,6 +31,9 @@ internal sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime 
     /// <summary>Whether the node wants a gateway.</summary>
     public bool IsWanted => _call is not null;
 
+    /// <summary>Whether the gateway serves routes, and so must outlive the daemon and the launcher even without instances.</summary>
+    public bool IsIngress => _call is { Ingress: true };
+
     /// <summary>The gateways that run, also the retired ones.</summary>
     public IReadOnlyList<int> Pids => _pids;
 
@@ -65,10 +68,13 @@ internal sealed class GatewayKeeper(string folder, uint nodeUser, DotnetRuntime 
         {
             if (Equals(call, _call))
                 return;
-            if (_current is not null)
+            var isSameProgram = call is not null && Equals(new GatewayCall(call) { Ingress = IsIngress }, _call);
+            if (_current is not null && !isSameProgram)
+            {
                 _retired.Add(_current);
+                _current = null;
+            }
             _retired.SkipLast(MaxRetired).ToList().ForEach(process => process.Signal(Libc.SigKill));
-            _current = null;
             _call = call;
             _group = group;
             _startAtMs = _pauseMs = 0;

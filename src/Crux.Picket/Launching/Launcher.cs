@@ -19,7 +19,7 @@ public static class Launcher
 
     /// <summary>Runs the launcher. It changes the umask and the groups of the process, which must exit when this returns.</summary>
     /// <param name="nodeUser">The uid that may connect besides root; null for this process's own.</param>
-    /// <param name="transient">Whether to return when there is neither a running instance nor a node.</param>
+    /// <param name="transient">Whether to return when there is no running instance, no ingress and no node.</param>
     /// <param name="consent">The file that allows mounts, devices and capabilities; null for the default.</param>
     /// <exception cref="IOException">The folder can't be used, or another launcher uses it.</exception>
     public static void Run(string folder, uint? nodeUser, bool transient, string? consent, Action<string> log, CancellationToken stopping)
@@ -67,7 +67,7 @@ public static class Launcher
             KillAll([.. supervisor.Table.All.Select(instance => instance.Tree).OfType<ProcessTree>()]);
             supervisor.Table.All.ToList().ForEach(instance => site.Networks.Release(instance.Spec.Id));
         }
-        if (isOrphaned || !supervisor.IsBusy)
+        if (isOrphaned || !(supervisor.IsBusy || site.Gateways.IsIngress))
             site.Gateways.KillAll();
         site.Networks.Maintain();
     }
@@ -141,7 +141,7 @@ public static class Launcher
         var (idleAt, sweepAt) = (After(FirstClientLimit), 0L);
         while (!stopping.WaitHandle.WaitOne(ChorePeriod) && !server.IsShutDown && Directory.Exists(site.Instances))
         {
-            if (server.HasClients || supervisor.IsBusy)
+            if (server.HasClients || supervisor.IsBusy || site.Gateways.IsIngress)
                 idleAt = After(IdleLimit);
             else if (transient && Libc.BootMs >= idleAt)
                 return;

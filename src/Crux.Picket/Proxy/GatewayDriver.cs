@@ -39,7 +39,7 @@ internal sealed class GatewayDriver
         Folder = new(Path.Combine(Path.GetFullPath(node.FlockDirectory), "gateway"));
         States = new(node);
         _links = new(node, reporter);
-        _starter = new(picket, Folder);
+        _starter = new(picket, Folder, () => _ingress is { HttpPort: > 0 });
     }
 
     public GatewayFolder Folder { get; }

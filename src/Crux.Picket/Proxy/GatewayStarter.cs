@@ -5,7 +5,8 @@ namespace Crux.Picket.Proxy;
 
 /// <summary>Has the launcher run a gateway of this daemon's build. With a launcher of release 0.2.0, it runs one in this process.</summary>
 /// <remarks>Not thread-safe.</remarks>
-internal sealed class GatewayStarter(PicketSystem picket, GatewayFolder folder)
+/// <param name="isIngress">Whether the node serves routes now.</param>
+internal sealed class GatewayStarter(PicketSystem picket, GatewayFolder folder, Func<bool> isIngress)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
@@ -28,11 +29,11 @@ internal sealed class GatewayStarter(PicketSystem picket, GatewayFolder folder)
         picket.Link.Demand();
         try
         {
-            for (int? askedAfter = null; ; await Task.Delay(Period, cancellationToken))
+            for ((int, bool)? asked = null; ; await Task.Delay(Period, cancellationToken))
             {
-                var losses = picket.Link.Losses;
-                if ((askedAfter != losses || !(picket.Last.HasGateway || IsInside)) && await TryStartAsync(cancellationToken))
-                    askedAfter = losses;
+                var now = (picket.Link.Losses, Ingress: isIngress());
+                if ((asked != now || !(picket.Last.HasGateway || IsInside)) && await TryStartAsync(now.Ingress, cancellationToken))
+                    asked = now;
             }
         }
         finally
@@ -57,13 +58,13 @@ internal sealed class GatewayStarter(PicketSystem picket, GatewayFolder folder)
         }
     }
 
-    private async Task<bool> TryStartAsync(CancellationToken cancellationToken)
+    private async Task<bool> TryStartAsync(bool ingress, CancellationToken cancellationToken)
     {
         try
         {
             await picket.Link.WhenAsync(1, cancellationToken);
             if (picket.Last.Features.Contains(LauncherFeatures.Gateway))
-                await picket.Link.AskAsync(new Request { Gateway = _call }, cancellationToken);
+                await picket.Link.AskAsync(new Request { Gateway = new(_call) { Ingress = ingress } }, cancellationToken);
             else if (!IsInside)
                 _inside = GatewayHost.RunAsync(picket.Link.Folder, folder.Root, http: null, cancellationToken);
             return true;

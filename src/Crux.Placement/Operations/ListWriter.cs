@@ -21,11 +21,22 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
         return RepeatAsync(intent => TryApplyAsync(document, request, intent, cancellationToken), cancellationToken);
     }
 
-    public Task<IntentReply> DeleteAsync(string name, CancellationToken cancellationToken) => RepeatAsync(
-        intent => intent.Lists.ContainsKey(name)
-            ? TryCommitAsync(ListChange.Delete(intent, name), allowsStop: false, [], cancellationToken)
-            : throw PlacementFault.Refused($"There is no list '{name}'. 'crux lists' shows them."),
+    public Task<IntentReply> DeleteAsync(NameRequest request, CancellationToken cancellationToken) => RepeatAsync(
+        intent =>
+        {
+            if (!intent.Lists.ContainsKey(request.Name))
+                throw PlacementFault.Refused($"There is no list '{request.Name}'. 'crux lists' shows them.");
+            var change = ListChange.Delete(intent, request.Name);
+            GuardRoutes(intent, change, request.AllowStop);
+            return TryCommitAsync(change, allowsStop: false, [], cancellationToken);
+        },
         cancellationToken);
+
+    private static void GuardRoutes(IntentSnapshot intent, ListChange change, bool allowsStop)
+    {
+        if (!allowsStop && RouteClaims.FindLoss(intent, change.After) is { } loss)
+            throw PlacementFault.WouldStop(loss);
+    }
 
     private async Task<IntentReply> RepeatAsync(Func<IntentSnapshot, Task<IntentReply?>> change, CancellationToken cancellationToken)
     {
@@ -52,6 +63,7 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
         }
         if (intent.FindConflict(list) is { } conflict)
             throw PlacementFault.Refused(conflict);
+        GuardRoutes(intent, change, request.AllowStop);
         if (await new HordeAdmission(node).TryAdmitAsync(list, intent, cancellationToken) is not { } warnings)
             return null;
 

@@ -27,7 +27,7 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader, L
     public override Task<IntentReply> Force(StateRequest request, ServerCallContext context) => _intent.ForceAsync(request, context.CancellationToken);
 
     public override Task<IntentReply> Delete(NameRequest request, ServerCallContext context) =>
-        _lists.DeleteAsync(request.Name, context.CancellationToken);
+        _lists.DeleteAsync(request, context.CancellationToken);
 
     public override Task<IntentReply> Restart(NameRequest request, ServerCallContext context) => _intent.RestartAsync(request.Name, context.CancellationToken);
 

@@ -42,7 +42,8 @@ public sealed class IngressTests
         var other = site.Shells[1].Start("exec busybox httpd -f -p 80");
         await site.Shells[1].UntilAsync("curl -s -o /dev/null 127.0.0.1");
         site.Write("one");
-        await site.Client.RunAsync("crux apply site.khan --wait");
+        Assert.Matches(@"Port\s+80\s+is\s+in\s+use", await site.Client.RunAsync("crux apply site.khan --wait", 1));
+        await site.Client.UntilAsync("curl -sk https://10.77.0.2/.crux/health | grep 503");
         const string Named = "2>&1 | tr -s ' \n' ' ' | grep -E \"ingress on node2 can't listen. Port 80 is in use by busybox \\(pid [0-9]+\\)\"";
         await site.Client.UntilAsync($"crux why web1 {Named}");
         await site.Client.RunAsync($"crux doctor {Named}");
@@ -124,12 +125,26 @@ public sealed class IngressTests
         Assert.Equal(["200 two"], answers);
     }
 
+    private static async Task RestartEmptyNodeAsync(WebSite site, FulcrumHost node)
+    {
+        node.Process.Signal(LabSignal.Kill);
+        await node.Process.WaitForExitAsync(RunningFlock.Limit, Cancel);
+        // Longer than a launcher waits that has nothing to keep.
+        await site.Client.RunAsync($"for n in 1 2 3 4 5; do sleep 1; {Curl} -f --resolve shop.example:443:10.77.0.2 https://shop.example/ || exit; done");
+        StartNode(node);
+        await site.Flock.Flock.WhenWholeAsync(site.Flock.Nodes, RunningFlock.Limit, Cancel);
+    }
+
     private static async Task LoseMachinesAsync(WebSite site)
     {
         var (flock, one) = (site.Flock, site.Shells[0]);
         await one.RunAsync("crux node drain node2");
         await one.UntilAsync("curl -s 10.77.0.2/.crux/health | grep 503");
         Assert.Equal("two\n", await one.RunAsync($"{Curl} --resolve shop.example:443:10.77.0.2 https://shop.example/"));
+
+        // The second node has no instance now, and its ingress outlives its daemon all the same.
+        await one.RunAsync("crux node drain node2 --wait");
+        await RestartEmptyNodeAsync(site, flock.Nodes[1]);
 
         // Even the requests that were open on it succeed, because they are safe to repeat.
         await one.UntilAsync("crux ingress | grep 'web1.. on node3'");

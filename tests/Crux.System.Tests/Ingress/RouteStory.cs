@@ -1,4 +1,5 @@
 using Crux.System.Tests.Lab;
+using Crux.System.Tests.Monitoring;
 using static Crux.System.Tests.Ingress.WebSite;
 
 namespace Crux.System.Tests.Ingress;
@@ -113,19 +114,32 @@ internal sealed class RouteStory(WebSite site)
         var metrics = await site.Shells[0].RunAsync($"{Curl} 127.0.0.1:9464/metrics | grep ^crux_ingress");
         Assert.Matches(@"crux_ingress_requests_total\{.*crux_route=""shop.internal/idle"".*crux_status=""5xx"".*\} 1\b", metrics);
         Assert.Matches(@"crux_ingress_latency_bucket_total\{.*le=""\+Inf""", metrics);
+        await BrowseAsync();
+        Assert.Matches(@"no\s+node\s+serves\s+the\s+routes\s+of\s+'\w+'\s+and\s+3\s+more", await client.RunAsync("crux delete site", 1));
         await client.RunAsync("crux delete others --wait");
+    }
+
+    private async Task BrowseAsync()
+    {
+        var (directory, cancel) = (site.Flock.Flock.Lab.Directory, TestContext.Current.CancellationToken);
+        await using var dashboard = await DashboardRun.StartAsync(directory, site.Flock.Asked.Socket, cancel);
+        await dashboard.Page.GoToAsync(await dashboard.LinkAsync());
+        await dashboard.ShowsAsync("Ingress");
+        await dashboard.Page.Keyboard.PressAsync("8");
+        await dashboard.ShowsAsync(@"https://shop\.internal/idle idle1 none the flock's own 1 1 .* node1 10\.77\.0\.1 80, 443 serving");
+        Assert.Empty(dashboard.Errors);
     }
 
     private async Task KeepToHordesAndRulesAsync(Running.OperatorShell shell)
     {
         const string Team = "run web1 {\n exec \"/usr/bin/python3\" \"server.py\"\n file \"server.py\" from \"server.py\"\n env WORD = \"team\"\n";
         site.Flock.Write("thief.khan", $"{Team} port http\n route \"shop.internal/admin\" to http\n}}");
-        site.Flock.Write("team.khan", $"{Team} port http\n check tcp on http\n route \"team.internal\" to http\n}}");
+        site.Flock.Write("team.khan", $"{Team} port http\n check tcp on http\n route \"team.internal/a\"\n route \"team.internal\"\n}}");
         await shell.RunAsync("crux node assign node3 pool=team; crux horde create team --nodes 'pool == \"team\"'");
         Assert.Contains("'web1' has shop.internal", await shell.RunAsync("crux apply thief.khan --horde team 2>&1 | tr -s ' \n' ' '"));
         await shell.RunAsync("crux apply team.khan --horde team --wait");
         await shell.UntilAsync($"{Curl} https://team.internal/ | grep -x team");
-        Assert.Equal("team.internal\n", await shell.RunAsync("crux ingress --horde team --json | grep -oP '\"host\":\"\\K[^\"]+'"));
+        Assert.Equal("team.internal\nteam.internal\n", await shell.RunAsync("crux ingress --horde team --json | grep -oP '\"host\":\"\\K[^\"]+'"));
         Assert.DoesNotContain("shop.internal", await shell.RunAsync("crux logs --access --horde team"));
 
         await shell.RunAsync("crux trust allow team/other1 team/web1");
