@@ -30,8 +30,8 @@ function routeTable(routes) {
     Certificate: it => certificate(it.certificate),
     Requests: it => number(it.requests),
     '5xx': it => number(it.errors),
-    Median: it => it.medianMs ? `${number(it.medianMs)} ms` : '',
-    '99%': it => it.p99Ms ? `${number(it.p99Ms)} ms` : '',
+    Median: it => it.medianMs ? `< ${number(it.medianMs)} ms` : '',
+    '99%': it => it.p99Ms ? `< ${number(it.p99Ms)} ms` : '',
   });
 }
 
