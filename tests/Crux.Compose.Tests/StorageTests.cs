@@ -70,7 +70,51 @@ public sealed class StorageTests
         static KhanList ListOf(string services) => KhanList.Read(Translate($"services: {{{services}}}\nvolumes: {{data: }}").Has().Text);
     }
 
+    [Theory]
+    [InlineData("shop-db.0.data", "", true)]
+    [InlineData("shop-db.0.data", "shop-sql.0.data", false)]
+    [InlineData("shop-eu-db.0.data", "", false)]
+    [InlineData("blog-db.0.data", "", false)]
+    [InlineData("shop-db.0.logs", "", false)]
+    public void Data_of_a_deleted_list_is_found_after_a_rename(string id, string own, bool isFound)
+    {
+        var next = KhanList.Read(Translate("services: {sql: {image: a, volumes: ['data:/d']}}\nvolumes: {data: }").Text);
+        var other = KhanList.Read(Translate("name: shop-eu\nservices: {db: {image: a, volumes: ['data:/d']}}\nvolumes: {data: }").Text);
+
+        var found = VolumeChanges.FindUnused("shop", next, [id, own], [other]).ToList();
+
+        Assert.Equal(isFound ? 1 : 0, found.Count);
+        Assert.All(found, change => Assert.Contains(id, change.Text));
+    }
+
+    [Fact]
+    public void The_volume_of_an_image_is_the_one_that_naming_its_path_gives()
+    {
+        var kept = WithImageVolume("services: {web: {image: web}}");
+
+        Assert.Equal(TranslateWeb("volumes: [/var/db]").Lines(), kept.Lines());
+        Assert.Equal(["/var/db"], VolumeChanges.AnonymousPathsOf(KhanList.Read(kept.Text).Services[0], "web"));
+    }
+
+    [Fact]
+    public void The_volume_of_an_image_changes_no_owner_and_binds_no_replica()
+    {
+        WithImageVolume("services: {app: {image: a, volumes: ['up:/u']}, web: {image: a, volumes: ['up:/u']}}\nvolumes: {up: }")
+            .Has("run shop-web beside shop-app", "volume web-var-db of shop-app at \"/var/db\" from image");
+        Assert.DoesNotContain("volume", WithImageVolume("services: {web: {image: a, scale: 2}}").Has().Text);
+    }
+
+    [Fact]
+    public void A_missing_colon_is_pointed_out() => TranslateWeb("volumes: [pgdata/data]").Says(MessageKind.Note, "no absolute path");
+
     [Fact]
     public void A_volume_can_name_its_owner() =>
         Translate("services: {a: {image: a, volumes: ['vol:/d']}, b: {image: a, volumes: ['vol:/d']}}\nvolumes: {vol: {x-crux: {owner: b}}}").Has("run shop-a beside shop-b");
+
+    private static Translation WithImageVolume(string compose)
+    {
+        var files = new MemoryFiles(compose);
+        var declared = new Dictionary<string, List<string>> { ["shop-web"] = ["/var/db"] };
+        return Translation.Of(ComposeProject.Load(new([$"{Folder}/compose.yaml"]), files), files, imageVolumes: declared);
+    }
 }

@@ -1,5 +1,6 @@
 using Crux.Cli.Placement;
 using Crux.Compose;
+using Crux.Khan;
 
 namespace Crux.Cli.Compose;
 
@@ -7,6 +8,8 @@ namespace Crux.Cli.Compose;
 internal sealed class ProjectList
 {
     private readonly DiskFiles _files = new();
+    private readonly Dictionary<string, List<string>> _declared = [];
+    private readonly Dictionary<string, List<string>> _imageVolumes = [];
     private readonly CommandRun _run;
     private readonly ComposeOptions _options;
 
@@ -21,9 +24,9 @@ internal sealed class ProjectList
         File.Demand(run, File.Errors);
     }
 
-    public Translation Translation { get; }
+    public Translation Translation { get; private set; }
 
-    public ListFile File { get; }
+    public ListFile File { get; private set; }
 
     /// <summary>The name of a project's list. Its services need not be translatable.</summary>
     public static string NameOf(CommandRun run, ComposeOptions options)
@@ -34,12 +37,37 @@ internal sealed class ProjectList
         return Translation.ListNameOf(project);
     }
 
+    /// <summary>Once its images are resolved: adds the volumes that they declare, and warns of those that it can't add.</summary>
+    public void KeepImageVolumes(KhanList? applied)
+    {
+        foreach (var service in File.List.Services.Where(service => !service.Program.IsJob))
+        {
+            var declared = _declared.GetValueOrDefault(service.Name, []).Select(path => path.TrimEnd('/'));
+            // A digest that is applied already is not read again, so its volumes are known only from that list.
+            if (service.Program.Image?.Contains('@', StringComparison.Ordinal) is true && applied?.Services.FirstOrDefault(it => it.Name == service.Name) is { } earlier)
+                declared = declared.Concat(VolumeChanges.AnonymousPathsOf(earlier, Translation.Origins[service.Line - 1].Service));
+            if (VolumeChanges.FindUnkept(service.Program, declared.Distinct()).ToList() is [_, ..] paths)
+                _imageVolumes[service.Name] = paths;
+        }
+        if (_imageVolumes.Count == 0)
+            return;
+        Translation = Translation.Of(ComposeProject.Load(_options, _files), _files, imageVolumes: _imageVolumes);
+        ProjectReport.Demand(_run, Translation);
+        File = FileOf(Translation);
+        foreach (var service in File.List.Services)
+        {
+            foreach (var path in VolumeChanges.FindUnkept(service.Program, _imageVolumes.GetValueOrDefault(service.Name, [])))
+                _run.Warn($"The image of {service.Name} keeps data in {path}, which is discarded at each start. To keep it, add that path to 'volumes'.");
+        }
+    }
+
     /// <summary>The text with placeholders for these secrets, because proctor previews no list that reads a secret which is not set.</summary>
     public string TextWithout(IReadOnlyCollection<ServiceSecret> secrets)
     {
         if (secrets.Count == 0)
             return Translation.Text;
-        var translation = Translation.Of(ComposeProject.Load(_options, _files), _files, (api, key) => secrets.Any(it => (it.Api, it.Key) == (api, key)));
+        var project = ComposeProject.Load(_options, _files);
+        var translation = Translation.Of(project, _files, (api, key) => secrets.Any(it => (it.Api, it.Key) == (api, key)), _imageVolumes);
         ProjectReport.Demand(_run, translation);
         return translation.Text;
     }
@@ -47,13 +75,6 @@ internal sealed class ProjectList
     private ListFile FileOf(Translation translation) => new(_options.Files[0], translation.Name, translation.Text)
     {
         Refuse = errors => ProjectReport.Demand(_run, translation, "list", errors.Select(error => (error.Line, $"{error.Message} {error.Suggestion}"))),
-        CheckImageVolumes = WarnOfImageVolumes,
+        CheckImageVolumes = (service, paths) => _declared[service.Name] = [.. paths],
     };
-
-    // Compose gives each such path an anonymous volume, and Crux gives it none.
-    private void WarnOfImageVolumes(Khan.Model.Service service, IEnumerable<string> declared)
-    {
-        foreach (var path in service.Program.IsJob ? [] : VolumeChanges.FindUnkept(service.Program, declared))
-            _run.Warn($"The image of {service.Name} keeps data in {path}, which is discarded at each start. To keep it, add that path to 'volumes'.");
-    }
 }

@@ -31,7 +31,8 @@ internal sealed class ProjectSecrets(PlacementClient client, GlobalOptions optio
         return pending;
     }
 
-    public async Task StoreAsync(IReadOnlyList<ServiceSecret> secrets, CancellationToken cancellationToken)
+    /// <summary>Returns the revision of the last write.</summary>
+    public async Task<long> StoreAsync(IReadOnlyList<ServiceSecret> secrets, CancellationToken cancellationToken)
     {
         var root = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply.OperatorKey;
         if (!OperatorKey.IsPublicKey(root.Span))
@@ -49,6 +50,7 @@ internal sealed class ProjectSecrets(PlacementClient client, GlobalOptions optio
                 },
                 open);
         }
+        return (await ClientOf(secrets[^1].Api, cancellationToken).FindAsync()).Revision;
     }
 
     // The reference is new for each stored value, so equal passwords get different digests.

@@ -33,7 +33,7 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
         });
     }
 
-    /// <summary>The paths that a resolved image of a registry declares with <c>VOLUME</c>; none for other images.</summary>
+    /// <summary>The paths that a resolved image declares with <c>VOLUME</c>; none for a digest that the applied list has already.</summary>
     public IEnumerable<string> DeclaredVolumesOf(Service service) =>
         _configs.GetValueOrDefault(KeyOf(service)) is { IsCompletedSuccessfully: true } config
         && JsonNode.Parse(config.Result)?["config"] is JsonObject run && run["Volumes"] is JsonObject volumes
@@ -68,7 +68,7 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
             ?? (name[0] is '.' or '/' ? Path.Combine(Path.GetDirectoryName(file.Path) ?? "", name) : Skopeo.Scheme + name);
         if (LocalImage.IsReference(source))
         {
-            var config = await (_configs.GetValueOrDefault((name, arch)) ?? new Skopeo(source, arch, progress).ReadConfigAsync(cancellationToken));
+            var config = await _configs.GetOrAdd((name, arch), _ => new Skopeo(source, arch, progress).ReadConfigAsync(cancellationToken));
             var artifact = ListFormat.ArtifactOf(LocalImage.Describe(config, arch).Record);
             // These need no proof: launchers verify each layer against the configuration.
             artifact.Layers.AddRange(_applied!.Find(it => it.Checksum == artifact.Checksum)?.Layers ?? []);
@@ -77,6 +77,7 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
         }
         using var image = new LocalImage();
         await image.LoadAsync(source, arch, progress, cancellationToken);
+        _configs.TryAdd((name, arch), Task.FromResult(image.Config));
         if (keyPath is not null)
             await image.SendAsync(client.Run, client.Node, progress, cancellationToken);
         return ListFormat.ArtifactOf(image.Record);

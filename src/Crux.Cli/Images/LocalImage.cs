@@ -16,6 +16,9 @@ internal sealed class LocalImage : IDisposable
     /// <summary>The fields of a muster record that the image decides.</summary>
     public MusterRecord Record { get; private set; } = new();
 
+    /// <summary>Its configuration, as JSON.</summary>
+    public byte[] Config { get; private set; } = [];
+
     /// <summary>Whether <c>crux publish</c> takes this for an image.</summary>
     public static bool Is(string source) => IsReference(source) || File.Exists(Path.Join(source, "oci-layout")) || ImageArchive.Is(source);
 
@@ -46,7 +49,8 @@ internal sealed class LocalImage : IDisposable
             throw new InvalidDataException(File.Exists(source) ? "It is neither an OCI layout nor an archive of 'docker save'." : "There is no such file.");
         var extracted = Directory.Exists(source) ? null : await ImageArchive.ExtractAsync(source, _temporary.FullName, cancellationToken);
         var (configPath, layers) = new ImageIndex(name => extracted is null ? Path.Join(source, name) : extracted.GetValueOrDefault(name), arch).Find();
-        (Record, var config) = Describe(await File.ReadAllBytesAsync(configPath, cancellationToken), arch);
+        Config = await File.ReadAllBytesAsync(configPath, cancellationToken);
+        (Record, var config) = Describe(Config, arch);
         if (layers.Count != config.Layers.Count)
             throw new InvalidDataException($"Its manifest names {layers.Count} layers, and its configuration {config.Layers.Count}.");
         var bytesLeft = LayerContent.MaxImageBytes;

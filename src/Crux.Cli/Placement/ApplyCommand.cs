@@ -22,6 +22,7 @@ internal static class ApplyCommand
         };
         var project = new ProjectOptions(command, "FILE", "A list, whose name is the file's without the extension; or a Compose file");
         command.Add(ProjectCommands.SwitchVolumes);
+        command.Add(ProjectCommands.RemoveOrphans);
         waiting.AddTo(command);
         OperatorOrders.NeedKey(command, options);
         command.SetAction(PlacementClient.Action(terminal, options, (client, stop) => project.NamesProject(client.Run)

@@ -4,7 +4,8 @@ using Crux.Khan;
 namespace Crux.Compose.Translating;
 
 /// <summary>Runs all translators over a project, and lets khan check the result.</summary>
-internal sealed class ProjectTranslator(ComposeProject project, IProjectFiles files, Func<string, string, bool> isPending)
+internal sealed class ProjectTranslator(
+    ComposeProject project, IProjectFiles files, Func<string, string, bool> isPending, IReadOnlyDictionary<string, List<string>>? imageVolumes)
 {
     /// <summary>Each service has a name for each other one, and a private network holds 250 names.</summary>
     private const int MaxServices = 250;
@@ -55,6 +56,8 @@ internal sealed class ProjectTranslator(ComposeProject project, IProjectFiles fi
         Each(storage.Read);
         storage.Decide();
         new Colocation(_statements.Values, storage.Volumes).Group();
+        // After the grouping, so that an image can't change which service owns the shared volumes.
+        Each(statement => storage.AddImageVolumes(statement, imageVolumes?.GetValueOrDefault(statement.Api) ?? []));
         Each(statement => _builds.AddRange(ImageTranslator.Translate(statement, project)));
         Each(ProcessTranslator.Translate);
         Each(networks.Translate);

@@ -17,6 +17,8 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
         var target = (entry.Take("target") ?? throw entry.Wrong("volumes", "a list of SOURCE:TARGET, or of maps with 'target'")).AsPlain("volumes");
         if (target is [_, ':', ..] || entry["source"]?.Written is [_, ':', ..])
             throw new ComposeException(entry.Place, "invalid volume", "A single letter reads as a drive of Windows. Use a longer name, or a path of Linux.");
+        if (target is not ['/', ..])
+            statement.Note(entry, "relative target", $"'{target}' is no absolute path, so the mount is at '/{target}'. If that is a typo, write SOURCE:/PATH.");
         target = $"/{string.Join('/', target.Split('/').Where(part => part is not ("" or ".")))}";
         var source = entry.Take("source") is { Text.Length: > 0 } given ? given : null;
         var use = new VolumeUse(statement, entry, source is null ? "" : source.AsPlain("volumes"), target, entry.Take("read_only")?.AsFlag("read_only") is true);
@@ -49,6 +51,20 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
             name = names.TryAdd(name, uses.Key) ? name : $"{name}-{Names.HashOf(written)}";
             foreach (var use in uses)
                 use.Volume = name;
+        }
+    }
+
+    /// <summary>Gives each path an anonymous volume, as Compose does. Not to replicas, which could then neither move nor overlap in an update.</summary>
+    public void AddImageVolumes(Statement statement, IEnumerable<string> paths)
+    {
+        if (statement.IsJob || (statement.Main ?? statement).Count != 1)
+            return;
+        foreach (var path in paths.Where(path => path is ['/', _, ..] && !path.Contains('$', StringComparison.Ordinal)).Order(StringComparer.Ordinal))
+        {
+            var source = $"{statement.Name}:{path}";
+            var name = Names.OfVolume(source);
+            name = _uses.Exists(use => use.Volume == name) ? $"{name}-{Names.HashOf(source)}" : name;
+            _uses.Add(new(statement, statement.Service, source, path, IsReadOnly: false) { IsAnonymous = true, IsFilled = true, Volume = name });
         }
     }
 
