@@ -45,6 +45,30 @@ public sealed class NetworkRulesTests
     }
 
     [Fact]
+    public void A_name_keeps_its_address_and_that_of_a_removed_one_is_given_away_last()
+    {
+        var (spec, known) = (Private, new Dictionary<string, uint>());
+        Assert.Equal(["cache 127.77.0.2", "db 127.77.0.1"], Change("cache", "db"));
+        Assert.Equal(["mail 127.77.0.3", "cache 127.77.0.2"], Change("mail", "cache"));
+        Assert.Null(NetworkLayout.UseAt(spec, NetAddress.V4(0x7F4D_0001, 5432)));
+        Assert.Equal(["db 127.77.0.1", "cache 127.77.0.2"], Change("db", "cache"));
+        Assert.Single(spec.Uses, use => use.Address == "127.0.0.1:9000");
+
+        foreach (var prefix in "abc")
+        {
+            var lines = Change([.. Enumerable.Range(0, 240).Select(number => $"{prefix}{number}"), "cache"]);
+            Assert.Equal(("cache 127.77.0.2", 241), (lines[^1], lines.DistinctBy(line => line.Split(' ')[1]).Count()));
+            Assert.Null(SpecRules.FindProblem(spec));
+        }
+
+        List<string> Change(params string[] names)
+        {
+            NamePlaces.Replace(spec, new() { Uses = { names.Select(name => new UseSpec { Service = "db1", Name = name }) } }, known);
+            return [.. NetworkLayout.NamesOf(spec).Select(it => $"{it.Use.Name} {it.Address.ToIPAddress()}")];
+        }
+    }
+
+    [Fact]
     public void The_names_of_uses_replace_the_machines_and_no_text_of_a_spec_gets_into_a_rule()
     {
         var hosts = NetworkLayout.Hosts(Private, "box", "10.207.0.2", ["127.0.1.1\tbox.lan BOX", "10.0.0.9 DB # old", "10.0.0.8 nas"]);

@@ -38,6 +38,29 @@ public sealed class ProgramTests
     }
 
     [Fact]
+    public void Changed_names_reach_every_running_instance_and_repeat_no_job()
+    {
+        _flock.Nodes.ForEach(node => node.Attributes["private-networks"] = "true");
+        _flock.Apply(ListWith("uses db1 as db"));
+        _flock.RunUntil(() => _flock.Serving("web1") == 4);
+        _flock.Run(60);
+        var pids = _flock.Pids("web1");
+        _flock.Invariant = () => Assert.Equal(pids, _flock.Pids("web1"));
+        foreach (var names in new string[][] { ["cache", "db"], ["cache"], [], ["db"] })
+        {
+            _flock.Apply(ListWith(string.Join('\n', names.Select(name => $"uses {name}1 as {name}"))));
+            _flock.Run(10);
+            var specs = _flock.Nodes.SelectMany(node => node.Dean.Share!.Stored.Assignments).Where(it => it.Assignment.Service == "web1").ToList();
+            Assert.All(specs, it => Assert.Equal(names, it.Spec.Uses.Select(use => use.Name)));
+            Assert.Equal((4, 4), (specs.Count, _flock.State.Services.Single(service => service.Name == "web1").Ready));
+            Assert.Single(_flock.Proctor.Intent.Jobs["job1"].Runs);
+        }
+
+        static string ListWith(string uses) => $"run web1 x4 after job1 {{\nnetwork private\n{uses}\n}}\n"
+            + $"once job1 {{\nexec \"/quit\"\nrerun on change\nnetwork private\n{uses}\n}}";
+    }
+
+    [Fact]
     public void Instances_with_stale_files_are_replaced_a_quarter_at_a_time()
     {
         _flock.Apply("run web1 x4 { file \"f\" from \"t\" }", "${all.db1}");

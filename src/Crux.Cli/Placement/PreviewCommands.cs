@@ -61,6 +61,8 @@ internal static class PreviewCommands
                 terminal.Out.WriteLine("  " + new Cell($"- {line}", Tone.Bad).For(terminal));
             foreach (var line in service.After.Except(service.Before))
                 terminal.Out.WriteLine("  " + new Cell($"+ {line}", Tone.Good).For(terminal));
+            if (service is { Totals.Count: 0, Before.Count: > 0, After.Count: > 0 } && ChangesNames(service))
+                terminal.Out.WriteLine("  Its names change without a restart.");
             foreach (var step in service.Steps)
                 terminal.Out.WriteLine($"  {step.Action,-8}" + new Cell($"{service.Name}.{step.Index} {(step.Action == "move" ? $"from {step.From} to {step.To}" : $"on {(step.To.Length > 0 ? step.To : step.From)}")}").Text);
             if (service.Totals.Values.Sum() - service.Steps.Count is > 0 and var more)
@@ -78,4 +80,8 @@ internal static class PreviewCommands
 
         int Total(string action) => reply.Services.Sum(service => service.Totals.GetValueOrDefault(action));
     }
+
+    // A 'uses' with an address has a colon, and needs a new process.
+    private static bool ChangesNames(ServiceChange service) => service.Before.Except(service.After).Concat(service.After.Except(service.Before))
+        .Any(line => line.TrimStart().StartsWith("uses ", StringComparison.OrdinalIgnoreCase) && !line.Contains(':'));
 }

@@ -46,7 +46,11 @@ internal sealed record ListedService
         }
         mapper.AddFiles(_spec, written.Program, templates);
         var whole = HashWithSecrets();
-        (Digest, _spec.FilesDigest) = withoutFiles is null ? (whole, "") : (withoutFiles, whole);
+        (Digest, TemplatesDigest) = withoutFiles is null ? (whole, "") : (withoutFiles, whole);
+        var names = new InstanceSpec { Uses = { NetworkMapper.NamesOf(written.Program) } };
+        _spec.Uses.AddRange(names.Uses);
+        // Also without names: no node is told of an empty digest, so the last name would never be removed.
+        _spec.FilesDigest = TemplatesDigest + (_spec.PrivateNetwork ? HashOf(names) : "");
         // After the digest: an image's configuration names their content, however they are compressed.
         _spec.Layers.AddRange(_spec.Image ? artifact.Layers : []);
         ReadsManifest = binder.Used.Count + mapper.Secrets.Count > 0;
@@ -91,6 +95,9 @@ internal sealed record ListedService
     public string Digest { get; }
 
     /// <summary>Changes when running processes must get new files; empty unless the statement has <c>on change signal</c> or <c>ignore</c>.</summary>
+    public string TemplatesDigest { get; }
+
+    /// <summary><see cref="TemplatesDigest"/>, followed in a private network by a digest of its names. Both change without a restart.</summary>
     public string FilesDigest => _spec.FilesDigest;
 
     /// <summary>Identifies the statement and the manifest that this version comes from.</summary>

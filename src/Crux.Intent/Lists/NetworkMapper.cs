@@ -16,6 +16,10 @@ internal static class NetworkMapper
 
     public static IReadOnlyList<NodeSet> NeedsOf(ProgramSettings program) => program.Network.IsPrivate ? [Capable] : [];
 
+    /// <summary>The <c>uses</c> that have a host name. <see cref="AddTo"/> leaves them out, because they are no part of the digest.</summary>
+    public static IEnumerable<UseSpec> NamesOf(ProgramSettings program) =>
+        program.Network.Names.Select(use => new UseSpec { Service = use.Service, Name = use.Name });
+
     /// <summary>Sets only what the block says, so that the digest of a released list stays the same.</summary>
     public static void AddTo(InstanceSpec spec, ProgramSettings program)
     {
@@ -26,7 +30,6 @@ internal static class NetworkMapper
         spec.OutboundOff = network.IsOutboundOff;
         spec.HostName = network.HostName;
         spec.Hosts.AddRange(network.Hosts.Select(host => new HostSpec { Name = host.Name, Address = host.Address }));
-        spec.Uses.AddRange(network.Names.Select(use => new UseSpec { Service = use.Service, Name = use.Name }));
         if (network.DrainWithin is { } time)
             spec.DrainWithinMs = (int)time.TotalMilliseconds;
         foreach (var options in network.Ports)

@@ -39,8 +39,11 @@ internal sealed class TemplateDriver(NodeContext node, StatusBoard board, Launch
 
     public async Task RenderAsync(InstanceSpec spec, CancellationToken cancellationToken)
     {
-        if (board.Current.Any(it => it.Status.Id == spec.Id && TakesSignals(it)))
-            await launcher.AskAsync(new Request { Render = new() { Id = spec.Id, Spec = spec, Addresses = { await FindAddressesAsync(spec, isFirst: false, cancellationToken) } } }, cancellationToken);
+        // Without a signal, only its names have changed. New addresses would replace it, so they must settle first.
+        if (!board.Current.Any(it => it.Status.Id == spec.Id && (!spec.HasChangeSignal || TakesSignals(it))))
+            return;
+        var addresses = spec.HasChangeSignal ? await FindAddressesAsync(spec, isFirst: false, cancellationToken) : [];
+        await launcher.AskAsync(new Request { Render = new() { Id = spec.Id, Spec = spec, Addresses = { addresses } } }, cancellationToken);
     }
 
     public async Task RunAsync(CancellationToken stopping)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using Crux.Picket.Checks;
 using Crux.Picket.Protocol;
 using Crux.Picket.Proxy;
@@ -12,6 +13,9 @@ internal sealed class ListenerDriver(
     ListenerTable table, string launcherFolder, GatewayFolder folder, UsePorts uses, Resolver resolver, TunnelServer tunnels, IngressPorts ingress)
 {
     private const string Tunnels = "tunnels";
+
+    // By listener. The names in a spec change while its listener runs.
+    private readonly Dictionary<string, StrongBox<InstanceSpec>> _specs = [];
 
     /// <summary>Returns what listens now. A listener that can't be opened is tried again at the next call.</summary>
     /// <param name="serveLocal">Serves the gateway's own Unix socket.</param>
@@ -34,10 +38,13 @@ internal sealed class ListenerDriver(
         {
             // The kernel uses the number of a namespace again, but not while these sockets are in it.
             wanted.Add($"network {view.State.Network.Namespace} {view.Spec.Id}");
-            await table.EnsureAsync(wanted[^1], () => BorrowAsync(view.Spec.Id), (sockets, token) => ServeAsync(view.Spec, sockets, token));
+            var spec = _specs[wanted[^1]] = _specs.GetValueOrDefault(wanted[^1]) ?? new();
+            spec.Value = view.Spec;
+            await table.EnsureAsync(wanted[^1], () => BorrowAsync(view.Spec.Id), (sockets, token) => ServeAsync(() => spec.Value, sockets, token));
         }
         wanted.AddRange(await ingress.UpdateAsync(facts, listening));
         await table.KeepOnlyAsync(wanted);
+        _specs.Keys.Except(wanted).ToList().ForEach(name => _specs.Remove(name));
         return listening;
 
         Task<bool> ListenAsync(string name, Func<Socket> listen, int maxOpen, Func<Socket, Task> serve)
@@ -51,7 +58,7 @@ internal sealed class ListenerDriver(
     private async Task<Socket[]> BorrowAsync(string id) =>
         [.. (await InsideSockets.AskAsync(launcherFolder, id, count: 0)).Select(handle => new Socket(handle))];
 
-    private Task ServeAsync(InstanceSpec spec, Socket[] sockets, CancellationToken cancellationToken) => Task.WhenAll(
-        table.AcceptAsync(sockets[0], UsePorts.MaxConnections, socket => uses.ServePrivateAsync(spec, socket), cancellationToken),
+    private Task ServeAsync(Func<InstanceSpec> spec, Socket[] sockets, CancellationToken cancellationToken) => Task.WhenAll(
+        table.AcceptAsync(sockets[0], UsePorts.MaxConnections, socket => uses.ServePrivateAsync(spec(), socket), cancellationToken),
         resolver.RunAsync(spec, sockets[1], cancellationToken));
 }

@@ -37,7 +37,8 @@ internal sealed class Resolver
     }
 
     /// <summary>Answers on an instance's UDP socket until it is cancelled, and then finishes the open queries.</summary>
-    public async Task RunAsync(InstanceSpec spec, Socket socket, CancellationToken cancellationToken)
+    /// <param name="spec">Returns the instance with its present names.</param>
+    public async Task RunAsync(Func<InstanceSpec> spec, Socket socket, CancellationToken cancellationToken)
     {
         var open = new List<Task>();
         try
@@ -47,7 +48,7 @@ internal sealed class Resolver
                 var (query, client) = await ReceiveAsync(socket, cancellationToken);
                 open.RemoveAll(task => task.IsCompleted);
                 if (query.Length >= NameAnswers.HeaderBytes && open.Count < MaxOpenQueries)
-                    open.Add(AnswerAsync(spec, socket, query, client!));
+                    open.Add(AnswerAsync(spec(), socket, query, client!));
             }
         }
         finally

@@ -160,6 +160,8 @@ internal sealed class Instance
                 _state.Stale = !Spec.HasChangeSignal;
                 main.Signal(Spec.ChangeSignal);
             }
+            if (call.Spec is { PrivateNetwork: true })
+                Array.ForEach([this, .. _site.Sidecars.Of(Spec.Id)], instance => instance._sandbox.RefreshNames());
             Folder.WriteSpec(Stored);
             _summary = SpecRules.Summarize(Spec);
             Save();

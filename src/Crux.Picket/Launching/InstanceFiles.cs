@@ -1,5 +1,6 @@
 using System.Text;
 using Crux.Picket.Linux;
+using Crux.Picket.Networks;
 using Crux.Picket.Protocol;
 
 namespace Crux.Picket.Launching;
@@ -29,11 +30,11 @@ internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Sa
         File.CreateSymbolicLink(Path.Combine(work, path), Path.Combine(files, path));
     }
 
-    /// <summary>Takes new addresses or templates into the stored spec.</summary>
+    /// <summary>Takes new addresses, templates or names of <c>uses</c> into the stored spec.</summary>
     /// <exception cref="InstanceRefusedException">The templates are not valid for this instance.</exception>
     public void Take(RenderCall call)
     {
-        var start = stored.Start.Clone();
+        var (start, places) = (stored.Start.Clone(), stored.NamePlaces.Clone());
         if (call.Spec is { } next)
         {
             if (!next.Files.Select(file => file.Path).SequenceEqual(start.Spec.Files.Select(file => file.Path)))
@@ -41,11 +42,14 @@ internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Sa
             start.Spec.Files.Clear();
             start.Spec.Listed.Clear();
             start.Spec.MergeFrom(new InstanceSpec { Files = { next.Files }, Listed = { next.Listed }, FilesDigest = next.FilesDigest });
+            NamePlaces.Replace(start.Spec, next, places);
         }
         if (SpecRules.FindProblem(start.Spec) is { } problem)
             throw new InstanceRefusedException(problem);
         start.Addresses.MergeFrom(call.Addresses.Where(it => start.Spec.Listed.Contains(it.Key)).ToDictionary());
         stored.Start = start;
+        stored.NamePlaces.Clear();
+        stored.NamePlaces.Add(places);
     }
 
     /// <summary>Writes the folders and the files, before the first process starts.</summary>

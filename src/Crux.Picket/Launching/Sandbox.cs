@@ -22,6 +22,8 @@ internal sealed class Sandbox
     private const string ShortSocketFolder = "/run/crux-node";
     private const int FirstUnprivilegedPort = 1024;
 
+    // A main instance refreshes the names of its sidecars from its own thread.
+    private readonly Lock _namesGate = new();
     private readonly LauncherSite _site;
     private readonly StoredSpec _stored;
     private readonly InstanceFolder _folder;
@@ -56,8 +58,18 @@ internal sealed class Sandbox
         if (!_stored.Start.Spec.PrivateNetwork)
             return null;
         var network = SidecarRules.SharesNetwork(_stored.Start.Spec) ? FindNetwork() : _site.Networks.Ensure(_stored, _site.Isolation.Group);
-        NameFiles.Write(_folder, _stored.Start.Spec, network);
+        lock (_namesGate)
+            NameFiles.Write(_folder, _stored.Start.Spec, network);
         return network.State;
+    }
+
+    /// <summary>After the names of its private network have changed. Without a network yet, its next start writes them.</summary>
+    public void RefreshNames()
+    {
+        if (_site.Networks.Find(SidecarRules.NetworkOf(_stored.Start.Spec)) is not { } network)
+            return;
+        lock (_namesGate)
+            NameFiles.Refresh(_folder, _stored.Start.Spec, network);
     }
 
     /// <summary>Checks that the instance could run <paramref name="invocation"/>.</summary>

@@ -13,12 +13,12 @@ internal sealed class SidecarTable
     }
 
     /// <summary>The sidecars of an exclusive instance run under its lease.</summary>
-    public void ExtendLeases(string main, long untilMs)
+    public void ExtendLeases(string main, long untilMs) => Array.ForEach(Of(main), sidecar => sidecar.ExtendLease(untilMs));
+
+    public Instance[] Of(string main)
     {
-        Instance[] running;
         lock (_byMain)
-            running = [.. Running(main)];
-        Array.ForEach(running, sidecar => sidecar.ExtendLease(untilMs));
+            return [.. Running(main)];
     }
 
     /// <summary>Asks the sidecars of an instance to stop, and returns whether all have.</summary>

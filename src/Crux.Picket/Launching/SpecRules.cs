@@ -95,7 +95,7 @@ internal static class SpecRules
     private static bool IsAddress(string text) =>
         text.Length == 0 || (NetAddress.TryParse($"{text}:1", out var address) && address.IsV4 && address.ToString() == $"{text}:1");
 
-    private static bool IsHostName(UseSpec use) => use.Address.Length == 0 && IsHostName(use.Name);
+    private static bool IsHostName(UseSpec use) => use is { Address: "", Place: <= Networks.NamePlaces.Last } && IsHostName(use.Name);
 
     private static bool IsHostName(string name) => name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_' or '.');
 

@@ -1,4 +1,6 @@
+using System.Text;
 using Crux.Picket.Launching;
+using Crux.Picket.Linux;
 
 namespace Crux.Picket.Networks;
 
@@ -14,17 +16,28 @@ internal static class NameFiles
     /// <summary>Writes both from the machine's files of today. No process of the instance may be running.</summary>
     public static void Write(InstanceFolder folder, InstanceSpec spec, PrivateNetwork network)
     {
-        var hostName = spec.Image ? NetworkLayout.HostNameOf(spec) : System.Net.Dns.GetHostName();
         foreach (var (source, target) in Of(folder))
         {
-            var machine = ReadLines(target);
-            var text = target == Hosts
-                ? NetworkLayout.Hosts(network.Owner, hostName, $"{network.Address}", machine)
-                : NetworkLayout.ResolverSettings(machine);
+            var text = target == Hosts ? HostsOf(spec, network) : NetworkLayout.ResolverSettings(ReadLines(target));
             // A restart must not need disk space.
             if (!File.Exists(source) || File.ReadAllText(source) != text)
                 File.WriteAllText(source, text);
         }
+    }
+
+    /// <summary>Puts the network's present names into the hosts file of an instance that may be running.</summary>
+    public static void Refresh(InstanceFolder folder, InstanceSpec spec, PrivateNetwork network)
+    {
+        var path = Of(folder).First(file => file.Target == Hosts).Source;
+        if (!File.Exists(path))
+            return;
+        // The file is mounted, so a rename would not reach the program. It is not truncated, so that no lookup finds it empty.
+        var (old, text) = (File.ReadAllBytes(path), Encoding.UTF8.GetBytes(HostsOf(spec, network)));
+        byte[] padded = [.. text, .. Enumerable.Repeat((byte)'\n', Math.Max(0, old.Length - text.Length))];
+        if (padded.SequenceEqual(old))
+            return;
+        using var file = Libc.Open(path, Libc.WriteOnly);
+        RandomAccess.Write(file, padded, 0);
     }
 
     /// <summary>No lines if the file is missing, or is a link that leads nowhere.</summary>
@@ -38,5 +51,11 @@ internal static class NameFiles
         {
             return [];
         }
+    }
+
+    private static string HostsOf(InstanceSpec spec, PrivateNetwork network)
+    {
+        var hostName = spec.Image ? NetworkLayout.HostNameOf(spec) : System.Net.Dns.GetHostName();
+        return NetworkLayout.Hosts(network.Owner, hostName, $"{network.Address}", ReadLines(Hosts));
     }
 }

@@ -15,11 +15,11 @@ internal static class NetworkLayout
     /// <summary>The port that the gateway really has at <see cref="Resolver"/>. No protocol uses it, so programs may listen on any other.</summary>
     public const int GatewayPort = 4;
 
-    private const uint FirstName = 0x7F4D_0001;
+    private const uint NameBase = 0x7F4D_0000;
 
     /// <summary>The names of an instance's <c>uses</c>, each with its address.</summary>
     public static IEnumerable<(UseSpec Use, NetAddress Address)> NamesOf(InstanceSpec spec) =>
-        spec.Uses.Where(use => use.Name.Length > 0).Select((use, place) => (use, NetAddress.V4(FirstName + (uint)place, 0)));
+        NamePlaces.Of(spec).Select(it => (it.Use, NetAddress.V4(NameBase + it.Place, 0)));
 
     /// <summary>The <c>uses</c> to which a connection to <paramref name="destination"/> belongs; null if there is none.</summary>
     public static UseSpec? UseAt(InstanceSpec spec, NetAddress destination) =>

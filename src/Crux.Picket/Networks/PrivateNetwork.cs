@@ -17,6 +17,7 @@ internal sealed class PrivateNetwork : IDisposable
 
     private readonly Lock _gate = new();
     private readonly List<Socket> _heldPorts = [];
+    private readonly StoredSpec _owner;
     private Socket[]? _gatewaySockets;
 
     /// <param name="handle">The namespace, which this object then owns.</param>
@@ -24,7 +25,7 @@ internal sealed class PrivateNetwork : IDisposable
     {
         Handle = handle;
         Address = address;
-        Owner = stored.Start.Spec;
+        _owner = stored;
         State = new() { Address = $"{address}", Namespace = NetworkNamespace.InodeOf(handle) };
         Published = PortMap.Published(stored.Start.Spec, stored.Ports);
         // Nodes on loopback share a machine, and each has only its own address.
@@ -35,8 +36,8 @@ internal sealed class PrivateNetwork : IDisposable
 
     public IPAddress Address { get; }
 
-    /// <summary>The instance for which it was made. Its sidecars are in it too.</summary>
-    public InstanceSpec Owner { get; }
+    /// <summary>The instance for which it was made, with its present names. Its sidecars are in it too.</summary>
+    public InstanceSpec Owner => _owner.Start.Spec;
 
     public NetworkState State { get; }
 

@@ -20,9 +20,11 @@ internal static class JobCalendar
     public static JobRun? CurrentOf(JobRecord? record) => record is { Version: Version, Runs: [{ EndedUnixMs: 0 } run, ..] } ? run : null;
 
     /// <summary>Whether <c>after</c> is met. With <c>rerun on change</c>, the success of another version does not count.</summary>
+    /// <remarks>Other names in its private network don't make it another version. They only give a failed job a new run.</remarks>
     public static bool HasSucceeded(ListedService job, JobRecord? record) => record is { Succeeded: true }
         && !(job is { Statement: { Schedule: null, Program.RerunsOnChange: true } }
-            && record.Runs is [{ Digest.Length: > 0 } last, ..] && last.Digest != job.Digest + job.FilesDigest);
+            && record.Runs is [{ Digest.Length: > 0 } last, ..]
+            && !last.Digest.StartsWith(job.Digest + job.TemplatesDigest, StringComparison.Ordinal));
 
     /// <summary>Whether a run may begin now. One that counts nodes would leave out those that are missing.</summary>
     public static bool MayBegin(ListedService job, Restraint restraint) =>

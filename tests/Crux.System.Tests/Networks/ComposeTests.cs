@@ -101,6 +101,7 @@ public sealed class ComposeTests
         Assert.DoesNotContain("pear", await shell.RunAsync("crux lists shop; crux manifest get shop-web"));
         Assert.Contains("+ env DATABASE_URL", await shell.RunAsync("DB_PASSWORD=plum crux plan compose.yaml"));
         Assert.Contains("shop-cache.0.results", await shell.RunAsync("sed s/owner:.cache/owner:\\ worker/ compose.yaml >other.yaml; crux apply other.yaml", 1));
+        await AddAndRemoveServiceAsync(flock, shell);
 
         flock.Nodes[1].Start();
         flock.Nodes[2].Start();
@@ -109,6 +110,40 @@ public sealed class ComposeTests
         await UpdateUnderLoadAsync(flock, shell);
         await shell.RunAsync("crux delete compose.yaml --wait");
         await BuildAsync(flock, shell);
+    }
+
+    private static async Task AddAndRemoveServiceAsync(RunningFlock flock, OperatorShell shell)
+    {
+        const string Pids = "crux ps --json | grep -oP '\"pid\": ?\\K[1-9][0-9]*'", Hosts = "crux exec shop-cache -- busybox cat /etc/hosts";
+        const string Ping = "crux exec shop-cache -- redis-cli -h added ping";
+        var (pids, hosts) = (await LinesAsync(Pids), await LinesAsync(Hosts));
+        var added = $"services:\n  added: {{image: '{Registry}/shop:1', command: redis-server --protected-mode no --dir /seed, tmpfs: /seed}}";
+        flock.Write("more.yaml", Project.Replace("services:", added, StringComparison.Ordinal));
+
+        var plan = await shell.RunAsync("crux plan more.yaml");
+        Assert.Contains("Its names change without a restart.", plan);
+        Assert.Contains("0 to replace", plan);
+        await shell.RunAsync("crux apply more.yaml --wait");
+        Assert.EndsWith("PONG\n", await shell.UntilAsync(Ping));
+        Assert.ProperSubset(await LinesAsync(Hosts), hosts);
+        await shell.UntilAsync("crux exec shop-db -- psql -h added -p 1 2>&1 | grep -F '(127.77.0.'");
+
+        var launcher = Assert.Single(flock.Pids($"{Programs.Fulcrum} launcher", flock.Nodes[0]));
+        flock.Nodes[0].Process.Signal(LabSignal.Kill);
+        await flock.Nodes[0].Process.WaitForExitAsync(RunningFlock.Limit, Cancel);
+        await shell.RunAsync($"kill -KILL {launcher}");
+        flock.Nodes[0].Start();
+        Assert.EndsWith("PONG\n", await shell.UntilAsync(Ping));
+
+        var address = (await shell.RunAsync($"{Hosts} | grep -w added")).Split(' ')[0];
+        await shell.UntilAsync("crux apply compose.yaml --remove-orphans --wait");
+        await shell.UntilAsync($"{Hosts} >hosts && ! grep -w added hosts");
+        Assert.Equal(hosts, await LinesAsync(Hosts));
+        await shell.RunAsync($"crux exec shop-cache -- redis-cli -h {address} ping", expected: 1);
+        Assert.NotEmpty(pids);
+        Assert.Subset(await LinesAsync(Pids), pids);
+
+        async Task<HashSet<string>> LinesAsync(string command) => [.. (await shell.RunAsync(command)).Split('\n', StringSplitOptions.RemoveEmptyEntries)];
     }
 
     // The stub stands in for podman, and saves an image that exists already.
