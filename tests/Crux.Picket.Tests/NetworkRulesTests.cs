@@ -23,6 +23,15 @@ public sealed class NetworkRulesTests
     }));
 
     [Fact]
+    public void Open_connections_delay_the_stop_of_an_instance_whose_ports_are_not_declared()
+    {
+        var spec = new InstanceSpec { PrivateNetwork = true, StopWithinMs = 4_000 };
+
+        Assert.Equal(0, Lifecycle.DrainMsOf(spec, leaseMs: 0, now: 0));
+        Assert.Equal(4_000, Lifecycle.DrainMsOf(new(spec) { AllPorts = true }, leaseMs: 0, now: 0));
+    }
+
+    [Fact]
     public void Only_published_ports_are_on_the_node_and_the_gateway_reaches_only_declared_ones()
     {
         Assert.Equal(["web 8080", "any 0"], PortMap.OnNode(Private).Select(port => $"{port.Name} {port.Number}"));

@@ -27,7 +27,7 @@ internal static class Lifecycle
     /// <summary>How long open connections may delay the stop signal.</summary>
     public static long DrainMsOf(InstanceSpec spec, long leaseMs, long now)
     {
-        long wanted = spec.Ports.Count == 0 ? 0 : spec.HasDrainWithinMs ? spec.DrainWithinMs : StopMsOf(spec);
+        long wanted = spec is { Ports.Count: 0, AllPorts: false } ? 0 : spec.HasDrainWithinMs ? spec.DrainWithinMs : StopMsOf(spec);
         // The program must have time to stop in good order before its lease ends.
         return spec.Exclusive ? Math.Clamp((leaseMs - LeaseTermMs - now) / 2, 0, wanted) : wanted;
     }
