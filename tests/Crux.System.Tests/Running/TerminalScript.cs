@@ -32,7 +32,8 @@ internal static class TerminalScript
             assert termios.tcgetattr(slave) == before, "The terminal was not restored."
 
         resize(31, 97)
-        crux = start("sh", "-c", "stty size; exec sh")
+        # In a container, the command may start before its terminal has a size. It then gets SIGWINCH.
+        crux = start("sh", "-c", "until stty size | grep '^31'; do sleep 0.1; done; exec sh")
         expect(b"", rb"31 97\r\n")
         assert not termios.tcgetattr(slave)[3] & termios.ICANON
         expect(b"echo $TERM $(tty) >$(tty)\r", rb"vt220 /dev/pts/\d+\r\n")
