@@ -44,6 +44,9 @@ internal static class IntentKeys
     /// <summary>Followed by a volume's id; the value is a <see cref="VolumeBinding"/>.</summary>
     public const string Volumes = Prefix + "volumes/";
 
+    /// <summary>Followed by an id like a volume's; the value is a <see cref="VolumeBinding"/> with a path.</summary>
+    public const string Mounts = Prefix + "mounts/";
+
     /// <summary>Followed by an api and an index, as in <c>db1.0</c>; the value is a <see cref="VolumeMove"/>.</summary>
     public const string Moves = Prefix + "moves/";
 

@@ -43,6 +43,7 @@ internal static class StatusRules
             Stale = state.Stale,
             FilesDigest = spec.FilesDigest,
             Beside = spec.Beside?.Id ?? "",
+            WrittenPaths = { spec.WrittenPaths() },
         };
     }
 }

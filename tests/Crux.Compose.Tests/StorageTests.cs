@@ -105,6 +105,11 @@ public sealed class StorageTests
     }
 
     [Fact]
+    public void A_shared_file_system_and_the_order_of_an_update_reach_the_list() =>
+        TranslateWeb("volumes: [{type: bind, source: /mnt/nfs, target: /up, x-crux: shared}]\ndeploy: {update_config: {order: stop-first}}")
+            .Has("mount \"/mnt/nfs\" at \"/up\" shared", "stop-first");
+
+    [Fact]
     public void A_missing_colon_is_pointed_out() => TranslateWeb("volumes: [pgdata/data]").Says(MessageKind.Note, "no absolute path");
 
     [Fact]

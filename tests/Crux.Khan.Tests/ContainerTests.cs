@@ -42,7 +42,7 @@ public sealed class ContainerTests
         Assert.True(container is { User: "1000:video", Directory: "/srv", SharedMemoryBytes: 1 << 30, HasInit: true, HasSeccomp: false });
         Assert.True(container is { HasFileCapabilities: false, HasImageCheck: true, CheckPeriod.TotalSeconds: 2, Capabilities: ["NET_ADMIN", "IPC_LOCK"] });
         Assert.Equal([("/tmp", 256L << 20), ("/run", 0)], container.Tmpfs);
-        Assert.Equal([("/srv/films", "/films", true), ("/srv/new", "/srv/new", false)], container.Mounts);
+        Assert.Equal([new("/srv/films", "/films", true), new("/srv/new", "/srv/new", false)], container.Mounts);
         Assert.Equal([("/dev/dri", "/dev/dri"), ("/dev/ttyUSB1", "/dev/ttyUSB0")], container.Devices);
         Assert.Equal(
             [new("nofile", 1024, 65536), new("stack", 8 << 20, ProcessLimit.Unlimited), new("core", 0, 0), new ProcessLimit("cpu", 120, 120)],

@@ -16,7 +16,7 @@ internal static class VolumeCommand
 
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var list = new TaughtCommand("ls", "Lists the volumes, each with its node and its size.",
+        var list = new TaughtCommand("ls", "Lists the volumes and the writable mounts, each with its node.",
             Traits.OnlyReads)
         { Examples = [("crux volume ls", "also those that no list uses any more")] };
         list.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
@@ -29,7 +29,7 @@ internal static class VolumeCommand
         var node = new Option<string?>("--node") { Description = "Its node, if several have a volume of that name", HelpName = "NODE" };
         var lost = new Option<bool>("--lost") { Description = "Its node is gone for good: let the instance start elsewhere with an empty volume" };
         var useOrphan = new Option<bool>("--use-orphan") { Description = "Let the instance start with an orphaned copy of the volume, which may be old" };
-        var remove = new TaughtCommand("rm", "Deletes a volume that no instance uses, with all its data.")
+        var remove = new TaughtCommand("rm", "Deletes a volume that no instance uses, with all its data. Of a mount it forgets only the node.")
         {
             Arguments = { id },
             Options = { node, lost, useOrphan },

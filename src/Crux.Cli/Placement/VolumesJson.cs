@@ -17,7 +17,7 @@ internal sealed record VolumesJson(IReadOnlyList<VolumesJson.Volume> Volumes)
             it.Id,
             it.Node,
             StateOf(it),
-            it.Path,
+            it.Mount.Length > 0 ? it.Mount : it.Path,
             it.HasBytes ? it.Bytes : null,
             it.ExpiresUnixMs > 0 ? Words.At(it.ExpiresUnixMs) : null,
             it.Move is null ? null : Move.Of(it.Move));

@@ -90,7 +90,7 @@ internal static class DeployTranslator
         if (update.Take("monitor") is { } monitor)
             statement.Add(monitor, $"watch {Units.DurationText(Units.Milliseconds(monitor, "monitor"))}");
         if (update.Take("order") is { Text: not "start-first" } order)
-            statement.Note(order, "update_config", "A new instance starts before the old one stops, unless it has a volume. 'x-crux: exclusive' forbids two at once.");
+            statement.Add(order, order.Text == "stop-first" ? "stop-first" : throw order.Wrong("order", "start-first or stop-first"));
         if (update.Take("failure_action") is { Text: not "rollback" } action)
             statement.Note(action, "update_config", "An update that fails is always reverted.");
     }

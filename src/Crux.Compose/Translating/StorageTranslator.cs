@@ -114,7 +114,8 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
     {
         var (path, access) = (KhanText.Quote(use.Source), use.IsReadOnly ? " read-only" : "");
         ContainerTranslator.AskConsent(use.Service, use.At, $"mount {path}{access}");
-        use.Service.Add(use.At, $"mount {path} at {KhanText.Quote(use.Target)}{access}");
+        var sharing = ShippedFiles.ChoiceOf(use) == "shared" ? " shared" : "";
+        use.Service.Add(use.At, $"mount {path} at {KhanText.Quote(use.Target)}{access}{sharing}");
     }
 
     private static bool IsWithin(string inner, string outer) => inner.StartsWith($"{outer}/", StringComparison.Ordinal);

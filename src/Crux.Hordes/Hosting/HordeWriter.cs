@@ -112,6 +112,7 @@ internal sealed class HordeWriter(NodeContext node, HordeMirror mirror, Invitati
         [
             $"{HordeKeys.Prefix}operators/{horde}/", $"{HordeKeys.Prefix}peers/{horde}/", $"{HordeKeys.Contacts}{horde}/", $"{IntentKeys.Muster}{horde}/", $"{RecordRemoval.RulePrefix}{horde}/",
             ManifestKeys.Current + names, ManifestKeys.History + names, ManifestKeys.Secrets + names, IntentKeys.Jobs + names, $"apps/{names}",
+            IntentKeys.Mounts + names,
         ];
         var entries = (await Task.WhenAll(prefixes.Select(prefix => _info.ListAsync(prefix, cancellationToken)))).SelectMany(listing => listing.Entries).ToList();
         var files = entries.Select(StoredRecord.Read).OfType<StoredRecord>().SelectMany(it => MusterRules.FilesOf(it.Record)).Distinct();

@@ -23,6 +23,9 @@ internal sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Lis
 
     public long Revision { get; init; }
 
+    /// <summary>Its services that have a <c>mount</c> line.</summary>
+    public IReadOnlyList<ListedService> WithMounts { get; } = [.. Services.Where(it => it.Statement.Program.Container.Mounts.Count > 0)];
+
     /// <summary>Null if the services have no documents of their own.</summary>
     public ServiceTable? Table { get; init; }
 

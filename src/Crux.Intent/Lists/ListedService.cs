@@ -207,6 +207,7 @@ internal sealed record ListedService
         (spec.Id, spec.Index) = (id, index);
         spec.After.AddRange(Statement.After.Select(it => it.Service));
         spec.PerNode = Statement.On is not null && !IsJob;
+        spec.StopFirst = Statement.Program.IsStopFirst || Statement.Program.StorageMounts.Any();
         if (spec.StopWithinMs == 0)
             spec.StopWithinMs = DefaultStopWithinMs;
         if (spec.Check is { PeriodMs: 0 })

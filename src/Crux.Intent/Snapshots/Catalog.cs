@@ -55,6 +55,9 @@ internal sealed record Catalog
                 return new Catalog(intent, Signatures);
         }
         names.UnionWith(listed.Keys);
+        // A sidecar's mounts bind its main service.
+        var sidecars = listed.Values.Select(it => it?.Statement.Program).Where(it => it is { Beside: not null, HasStorage: true });
+        names.UnionWith(sidecars.Select(it => it!.Beside!));
 
         var resolver = new VersionResolver(intent, Signatures);
         var services = Services.ToBuilder();
@@ -80,7 +83,7 @@ internal sealed record Catalog
     {
         (IntentKeys.Restarts or IntentKeys.Updates or IntentKeys.Rollouts or IntentKeys.Jobs or IntentKeys.JobRequests, var name) => [name],
         (IntentKeys.Envoys or IntentKeys.Forced or ManifestKeys.Current, var name) => [name],
-        (IntentKeys.Volumes, var name) => VolumeId.TryParse(name, out var id) ? [id.Service] : [],
+        (IntentKeys.Volumes or IntentKeys.Mounts, var name) => VolumeId.TryParse(name, out var id) ? [id.Service] : [],
         (IntentKeys.Moves, var name) => VolumeId.TryParse($"{name}.any", out var id) ? [id.Service] : [],
         // The horde may be the flock's own group.
         _ when key.StartsWith(IntentKeys.Muster, StringComparison.Ordinal) && key.Split('/') is [_, _, var horde, var api, _] =>

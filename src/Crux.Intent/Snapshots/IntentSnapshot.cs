@@ -56,6 +56,9 @@ internal sealed record IntentSnapshot
     public ImmutableSortedDictionary<string, ImmutableSortedSet<string>> VolumeIds { get; init; } =
         Maps.ByName<ImmutableSortedSet<string>>();
 
+    /// <summary>The nodes of writable mounts, by ids like those of volumes.</summary>
+    public ImmutableSortedDictionary<string, VolumeBinding> Mounts { get; init; } = Maps.ByName<VolumeBinding>();
+
     /// <summary>By api and index, as in <c>db1.0</c>.</summary>
     public ImmutableSortedDictionary<string, VolumeMove> Moves { get; init; } = Maps.ByName<VolumeMove>();
 
@@ -204,6 +207,7 @@ internal sealed record IntentSnapshot
             IntentKeys.Jobs => this with { Jobs = Set(Jobs, name, entry, Parse<JobRecord>) },
             IntentKeys.JobRequests => this with { JobRequests = Set(JobRequests, name, entry, it => it.Revision) },
             IntentKeys.Volumes => WithVolume(name, entry),
+            IntentKeys.Mounts => this with { Mounts = Set(Mounts, name, entry, Parse<VolumeBinding>) },
             IntentKeys.Moves => this with { Moves = Set(Moves, name, entry, Parse<VolumeMove>) },
             IntentKeys.Envoys => this with { Envoys = Set(Envoys, name, entry, Parse<EnvoyRecord>) },
             IntentKeys.Forced => this with { Forced = Set(Forced, name, entry, it => it.Value.Length > 0) },

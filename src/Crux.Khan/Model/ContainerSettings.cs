@@ -37,7 +37,7 @@ public sealed record ContainerSettings
     public TimeSpan CheckPeriod { get; init; }
 
     /// <summary>Files and directories of the node, each with its path in the container.</summary>
-    public IReadOnlyList<(string Source, string Target, bool IsReadOnly)> Mounts { get; init; } = [];
+    public IReadOnlyList<MountLine> Mounts { get; init; } = [];
 
     /// <summary>Devices of the node, or directories of them.</summary>
     public IReadOnlyList<(string Source, string Target)> Devices { get; init; } = [];

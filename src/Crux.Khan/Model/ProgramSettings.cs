@@ -66,6 +66,15 @@ public sealed record ProgramSettings
     /// <summary>Volumes, each with its path in the container if the line names one.</summary>
     public IReadOnlyList<(string Name, string Path)> Volumes { get; init; } = [];
 
+    /// <summary>The mounts in which it may keep data that only its node has.</summary>
+    public IEnumerable<MountLine> StorageMounts => Container.Mounts.Where(mount => mount.IsStorage);
+
+    /// <summary>Whether it has a volume of its own or a writable mount, so that each instance stays with its data.</summary>
+    public bool HasStorage => Volumes.Count > 0 || (Container.Mounts.Count > 0 && StorageMounts.Any());
+
+    /// <summary>Whether the block says <c>stop-first</c>.</summary>
+    public bool IsStopFirst { get; init; }
+
     /// <summary>How its volumes are backed up.</summary>
     public SnapshotSettings Snapshots { get; init; } = SnapshotSettings.Default;
 

@@ -1,6 +1,6 @@
 namespace Crux.Khan.Planning;
 
-/// <summary>Which indexes a service has whose count is a fixed number, or that has volumes or is a job.</summary>
+/// <summary>Which indexes a service has whose count is a fixed number, or that has storage or is a job.</summary>
 internal sealed class IndexChoice
 {
     private readonly int _wanted;
@@ -12,8 +12,8 @@ internal sealed class IndexChoice
     public IndexChoice(ServiceInput input, int wanted)
     {
         _wanted = wanted;
-        // Volumes and the results of jobs belong to their index.
-        if (input.Service.Program is { IsJob: true } or { Volumes.Count: > 0 } || input.Present.All(slot => slot.Index < wanted))
+        // Storage and the results of jobs belong to their index.
+        if (input.Service.Program is { IsJob: true } or { HasStorage: true } || input.Present.All(slot => slot.Index < wanted))
             return;
         var present = input.Present.Select(slot => slot.Index).Distinct().OrderBy(index => (input.Broken.Contains(index), index));
         _chosen = [.. present.Union(Enumerable.Range(0, wanted)).Take(wanted)];

@@ -1,7 +1,7 @@
 namespace Crux.Khan.Planning;
 
 /// <summary>Chooses the nodes for the new instances of one service.</summary>
-internal sealed class NodeChoice(ServiceInput input, NodeTable nodes, AllowedNodes allowed, Occupancy occupancy)
+internal sealed class NodeChoice(ServiceInput input, NodeTable nodes, AllowedNodes allowed, Occupancy occupancy, HomeNodes? homes = null)
 {
     /// <summary>For so few new instances, looking at every node for each of them costs less than building heaps.</summary>
     private const int MaxScans = 8;
@@ -18,6 +18,8 @@ internal sealed class NodeChoice(ServiceInput input, NodeTable nodes, AllowedNod
     /// <summary>Why an allowed node gets no new instance, although those that it has may stay; null if it may get one.</summary>
     public string? FindBar(int node)
     {
+        if (homes?.FindBar(node) is { } elsewhere)
+            return elsewhere;
         if (_refusals.Count > 0 && _refusals.TryGetValue(node, out var reason))
             return $"refused by the node: {reason}";
         var disk = nodes[node].Disk;
@@ -26,7 +28,17 @@ internal sealed class NodeChoice(ServiceInput input, NodeTable nodes, AllowedNod
 
     /// <summary>The best node for each further instance, which it occupies. It ends when no node can take one.</summary>
     /// <param name="count">About how many will be read.</param>
-    public IEnumerable<int> Place(int count) => Place(count, IsPreferred).Concat(Place(count, IsCandidate));
+    public IEnumerable<int> Place(int count)
+    {
+        // The first instance chooses the node for all that share its mounts.
+        if (homes is { IsOpen: true } && (PlaceByScan(IsPreferred) ?? PlaceByScan(IsCandidate)) is { } first)
+        {
+            homes.Settle(first);
+            yield return first;
+        }
+        foreach (var node in Place(count, IsPreferred).Concat(Place(count, IsCandidate)))
+            yield return node;
+    }
 
     /// <summary>Occupies the best node that is no last resort; null if there is none.</summary>
     public int? PlaceOnPreferred() => PlaceByScan(IsPreferred);

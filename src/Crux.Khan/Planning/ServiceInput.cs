@@ -13,8 +13,11 @@ public sealed record ServiceInput(Service Service, IReadOnlyList<Slot> Present)
     /// <summary>Nodes that recently refused the service, and get no new instance of it for now.</summary>
     public IReadOnlyList<(NodeId Node, string Reason)> Refusals { get; init; } = [];
 
-    /// <summary>Instances that a volume binds to one node, which may be missing, each with the reason in words.</summary>
+    /// <summary>Instances that their storage binds to one node, which may be missing, each with the reason in words.</summary>
     public IReadOnlyList<(Slot Slot, string Rule)> Bound { get; init; } = [];
+
+    /// <summary>Null if no service writes to what it mounts.</summary>
+    public SharedPaths? SharedPaths { get; init; }
 
     /// <summary>Indexes that get no other node even if their own no longer suits, because a move would interrupt them.</summary>
     public IReadOnlySet<int> Pinned { get; init; } = new HashSet<int>();

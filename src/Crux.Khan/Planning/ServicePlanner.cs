@@ -30,8 +30,8 @@ internal sealed class ServicePlanner
         _nodes = nodes;
         _allowed = new AllowedNodes(_service, nodes.Count, _sets);
         _occupancy = new Occupancy(_service, nodes, _sets);
-        _choice = new NodeChoice(input, nodes, _allowed, _occupancy);
-        _bound = (_service.Program.Volumes.Count > 0 ? input.Bound : [])
+        _choice = new NodeChoice(input, nodes, _allowed, _occupancy, HomeNodes.Of(input, nodes, _sets, nodesOf));
+        _bound = (_service.Program.HasStorage ? input.Bound : [])
             .DistinctBy(it => it.Slot.Index).OrderBy(it => it.Slot.Index).ToDictionary(it => it.Slot.Index);
         _wanted = _service.On is not null
             ? _allowed.Counted
@@ -44,12 +44,12 @@ internal sealed class ServicePlanner
 
     /// <summary>
     /// Whether any indexes will do. When a lost node shrinks a percentage, the instances that are left then simply stay.
-    /// Volumes and the results of jobs belong to their index, so those count from 0 without a gap.
+    /// Storage and the results of jobs belong to their index, so those count from 0 without a gap.
     /// </summary>
-    private bool AllowsGaps => _service.On is not null || (_service.CountsNodes && _service.Program is { IsJob: false, Volumes.Count: 0 });
+    private bool AllowsGaps => _service.On is not null || (_service.CountsNodes && _service.Program is { IsJob: false, HasStorage: false });
 
     // To move an exclusive instance interrupts its service.
-    private bool MayRebalance => _service is { On: null, Program: { IsExclusive: false, IsJob: false, Volumes.Count: 0 } };
+    private bool MayRebalance => _service is { On: null, Program: { IsExclusive: false, IsJob: false, HasStorage: false } };
 
     /// <summary>The indexes of present instances that have no node yet. Their replacements take them over.</summary>
     private IEnumerable<int> Displaced => _input.Present.Select(slot => slot.Index).Where(index => !_placed.ContainsKey(index)).Order();

@@ -18,7 +18,7 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
     [
         "exec", "args", "image", "port", "check", "env", "volume", "file", "files", "on", "uses", "cpu", "memory", "disk", "restart", "retry", "stop",
         "exclusive", "update", "deadline", "watch", "follow", "envoy", "network", "drain",
-        "ulimit", "route", "snapshot", "before", "rerun", .. ContainerParser.Settings, .. HostParser.Settings,
+        "stop-first", "ulimit", "route", "snapshot", "before", "rerun", .. ContainerParser.Settings, .. HostParser.Settings,
     ];
 
     private static readonly string[] CheckKinds = ["http", "tcp", "grpc", "exec"];
@@ -100,6 +100,7 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             "restart" => _program with { Restart = Restart() },
             "stop" when tokens.TryTake("signal") => _program with { StopSignal = _resources.Signal("stop signal INT within 30s"), StopWithin = tokens.Next.Is("within") ? StopWithin() : default },
             "stop" => _program with { StopWithin = StopWithin() },
+            "stop-first" => _program with { IsStopFirst = true },
             "update" => _program with { Update = _program.Update with { Steps = new UpdateParser(tokens).Read() } },
             "image" => _program with { Image = _resources.Image() },
             "volume" => _resources.Volume(_program),

@@ -96,12 +96,27 @@ internal sealed class ContainerParser(TokenReader tokens)
         return (Target(token, path), tokens.AtLineEnd || tokens.Next.Is("}") ? 0 : Size(Example));
     }
 
-    private (string, string, bool) Mount()
+    private MountLine Mount()
     {
         var (source, target) = SourceAndTarget("mount \"/srv/films\" at \"/films\" read-only", isDevice: false);
-        if (tokens.Next.Kind == TokenKind.Word && !tokens.Next.Is("read-only"))
-            throw tokens.Unexpected("'at', 'read-only' or the end of the line", $"mount \"{source}\" at \"{target}\" read-only", "read-only");
-        return (source, target, tokens.TryTake("read-only"));
+        var mount = new MountLine(source, target, IsReadOnly: false);
+        while (tokens.Next.Kind == TokenKind.Word)
+        {
+            if (tokens.TryTake("read-only"))
+            {
+                mount = mount with { IsReadOnly = true };
+            }
+            else if (tokens.TryTake("shared"))
+            {
+                mount = mount with { IsShared = true };
+            }
+            else
+            {
+                var example = $"mount \"{source}\" at \"{target}\" read-only";
+                throw tokens.Unexpected("'at', 'read-only', 'shared' or the end of the line", example, "read-only", "shared");
+            }
+        }
+        return mount;
     }
 
     private (string, string) Device() => SourceAndTarget("device \"/dev/dri\"", isDevice: true);

@@ -42,7 +42,8 @@ internal sealed class DrainDriver(LauncherWatch launcher)
     private static bool Delays(Use use, InstanceSpec spec)
     {
         // Nothing serves until such an instance has stopped, so its callers' pools must not prolong that.
-        var stopsFirst = spec.Exclusive || spec.Volumes.Count > 0 || spec.Ports.Any(port => (spec.PrivateNetwork ? port.Published : port.Number) > 0);
+        var stopsFirst = spec.Exclusive || spec.StopFirst || spec.Volumes.Count > 0
+            || spec.Ports.Any(port => (spec.PrivateNetwork ? port.Published : port.Number) > 0);
         return use.End is not { } end || !(end.HasPeerEnded || (stopsFirst && !spec.HasDrainWithinMs && end.IsIdleFor(IdleAfter)));
     }
 

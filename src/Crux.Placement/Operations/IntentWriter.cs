@@ -95,6 +95,14 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
     // If the node still has the volume, proctor binds it again. Without the last move's record, no old copy expires.
     public async Task<IntentReply> ReleaseVolumeAsync(string id, CancellationToken cancellationToken)
     {
+        if ((await reader.ReadAsync(cancellationToken)).Mounts is var mounts && mounts.TryGetValue(id, out var mount))
+        {
+            // Other instances' bindings of the same files would lead this one back to that node.
+            var alike = mounts.Where(it => it.Value.NodeId == mount.NodeId && it.Value.Path == mount.Path && HordeOf(it.Key) == HordeOf(id));
+            var released = alike.Select(it => new InfoWrite(IntentKeys.Mounts + it.Key, null)).Append(new(IntentKeys.RolloutsLock, []));
+            return new() { Changed = true, Revision = (await _store.CommitAsync(new([], [.. released]), cancellationToken)).Revision };
+        }
+
         InfoWrite[] move = Picket.VolumeId.TryParse(id, out var volume) ? [new(IntentKeys.Moves + volume.Owner, null)] : [];
         InfoWrite[] writes = [new(IntentKeys.Volumes + id, null), .. move, new(IntentKeys.RolloutsLock, [])];
         return new() { Changed = true, Revision = (await _store.CommitAsync(new([], writes), cancellationToken)).Revision };
@@ -125,7 +133,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
         if (!request.Undo && VolumesOn(id, intent) is { Count: > 0 } volumes)
         {
             reply.Warnings.Add($"These volumes stay on the node, so their instances can't move: {string.Join(", ", volumes)}. "
-                + "Those of a statement with 'on' stop, and the others keep running. To move those, add --move-volumes.");
+                + "Those of a statement with 'on' stop, and the others keep running. To move those, add --move-volumes; a mount never moves.");
         }
         return reply;
     }
@@ -176,8 +184,10 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
         return reply;
     }
 
+    private static string HordeOf(string volume) => Picket.VolumeId.TryParse(volume, out var id) ? HordeNames.HordeOf(id.Service) : "";
+
     private static List<string> VolumesOn(NodeId id, IntentSnapshot intent) =>
-        [.. intent.Volumes.Where(it => VolumeBook.NodeOf(it.Value) == id).Select(it => it.Key)];
+        [.. intent.Volumes.Concat(intent.Mounts).Where(it => VolumeBook.NodeOf(it.Value) == id).Select(it => it.Key)];
 
     private static ListedService Find(IntentSnapshot intent, string name) => intent.Services.FirstOrDefault(it => it.Name == name || it.Instance == name)
         ?? throw PlacementFault.Refused($"No list runs '{name}'. 'crux lists' shows what the lists run.");

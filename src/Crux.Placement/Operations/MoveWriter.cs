@@ -60,6 +60,9 @@ internal sealed class MoveWriter(NodeContext node, IntentReader reader)
         }
         if (staying.Count > 0)
             reply.Warnings.Add($"These volumes stay on the node, because their statements have 'on': {string.Join(", ", staying)}.");
+        var mounts = (await reader.ReadAsync(cancellationToken)).Mounts.Where(it => VolumeBook.NodeOf(it.Value) == drained).ToList();
+        if (mounts.Count > 0)
+            reply.Warnings.Add($"These mounts stay on the node, and so do their instances: {string.Join(", ", mounts.Select(it => it.Key))}.");
         return reply;
 
         IEnumerable<(string, InfoTransaction)> ListRequests(IntentSnapshot intent)

@@ -69,11 +69,16 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
 
     public VolumeBook VolumesOf(string service) => new(service, Intent, Book, Absent);
 
-    public ServiceInput InputFor(ListedService service) =>
-        InputFor(service, [.. Book.InstancesOf(service.Name).Where(it => Stopped?.Contains(it.Slot) != true)], VolumesOf(service.Name));
+    public MountBook MountsOf(ListedService service) => new(service, Catalog, Book);
+
+    public ServiceInput InputFor(ListedService service)
+    {
+        var instances = Book.InstancesOf(service.Name).Where(it => Stopped?.Contains(it.Slot) != true).ToList();
+        return InputFor(service, instances, VolumesOf(service.Name), MountsOf(service));
+    }
 
     /// <param name="instances">The newest first.</param>
-    public ServiceInput InputFor(ListedService service, IReadOnlyList<PlacedInstance> instances, VolumeBook volumes)
+    public ServiceInput InputFor(ListedService service, IReadOnlyList<PlacedInstance> instances, VolumeBook volumes, MountBook mounts)
     {
         var health = Health[service.Name];
         var failed = ListFailedReplacements(service, instances, health);
@@ -89,7 +94,8 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
         {
             Outdated = outdated.ToDictionary(instance => instance.Slot, instance => instance.Reserved),
             Refusals = Refusals.Active(service.Name, Now),
-            Bound = volumes.Bound,
+            Bound = [.. service.Statement.Program.Volumes.Count > 0 ? volumes.Bound : [], .. mounts.Bound],
+            SharedPaths = mounts.FindSharedPaths(),
             Pinned = pinned.Select(instance => instance.Assignment.Index).ToHashSet(),
             Avoided = health.Avoided,
             Moving = health.Moving,
@@ -151,9 +157,19 @@ internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Ref
         && instance.Assignment.Digest == service.Digest && !Intent.HasRestarted(service.Name, instance.Assignment.Restart)
         && !Intent.Drains.ContainsKey(instance.Node);
 
+    // A sidecar's data must not be left behind either, nor get a second writer while its main instance is replaced.
+    private Service WithMountsOfSidecars(ListedService service)
+    {
+        var program = service.Statement.Program;
+        var mounts = Intent.MountsOf(service);
+        return mounts.Count == program.Container.Mounts.Count
+            ? service.Statement
+            : service.Statement with { Program = program with { Container = program.Container with { Mounts = mounts } } };
+    }
+
     private Service StatementOf(ListedService service)
     {
-        var statement = service.Statement;
+        var statement = WithMountsOfSidecars(service);
         if (IsIdle(service))
             return statement with { On = null, Min = 0, Max = 0 };
         var least = service.IsJob ? JobCalendar.LeastOf(service, Intent, Absent) : 0;

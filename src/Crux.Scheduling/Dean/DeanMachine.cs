@@ -20,8 +20,9 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
     private readonly Dictionary<string, Attempt> _starts = [];
     private readonly Dictionary<string, Instant> _stops = [];
     private readonly PortHolds _ports = new();
+    private readonly PathHolds _paths = new();
 
-    /// <summary>By id, what each instance waits for whose port is held.</summary>
+    /// <summary>By id, what each instance waits for whose port or path is held.</summary>
     private Dictionary<string, string> _held = [];
 
     // A job in the share from disk may have finished on another node since, so it waits for proctor's next share.
@@ -80,8 +81,9 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
         var stops = leaving.Where(status => status.Beside.Length == 0 || wanted.ContainsKey(status.Beside) || !live.ContainsKey(status.Beside))
             .Where(status => status.Phase != InstancePhase.Stopping && _stops.TryAdd(status.Id, now + RetryDelay)).Select(status => status.Id).ToList();
         _ports.Take(Statuses, now);
+        _paths.Take(live, wanted.ContainsKey, now);
         _held = wanted.Values.Where(instance => !live.ContainsKey(instance.Spec.Id))
-            .Select(instance => (instance.Spec.Id, Obstacle: _ports.FindObstacle(instance.Spec, Duties.Listed, now)))
+            .Select(instance => (instance.Spec.Id, Obstacle: _ports.FindObstacle(instance.Spec, Duties.Listed, now) ?? _paths.FindObstacle(instance.Spec)))
             .Where(it => it.Obstacle is not null).ToDictionary(it => it.Id, it => it.Obstacle!);
         var heldPorts = leaving.SelectMany(status => status.Ports.Values).ToHashSet();
         var starts = wanted.Values
@@ -89,10 +91,14 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
             .Where(instance => !instance.Spec.Ports.Any(port => heldPorts.Contains(instance.Spec.PrivateNetwork ? port.Published : port.Number)))
             .Where(instance => FindUnmet(instance) is null)
             .Where(instance => !instance.Spec.Job || !ReferenceEquals(Share, _fromDisk))
-            .Where(instance => instance.Spec.Volumes.Count == 0 || !leaving.Exists(status => status.Index == instance.Spec.Index && ServiceNames.ApiOf(status.Instance) == instance.Assignment?.Service))
+            .Where(instance => instance.Spec is { Volumes.Count: 0, StopFirst: false }
+                || !leaving.Exists(status => status.Index == instance.Spec.Index && ServiceNames.ApiOf(status.Instance) == instance.Assignment?.Service))
             .Select(instance => instance.Spec).ToList();
         foreach (var spec in starts)
+        {
             _starts[spec.Id] = _starts.GetValueOrDefault(spec.Id, new Attempt()) with { RetryAt = Instant.Never };
+            _paths.BeginStart(spec);
+        }
         return (starts, stops);
     }
 
@@ -102,6 +108,7 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
     {
         var delay = refusal.Length == 0 ? RetryDelay : TimeSpan.FromTicks(Math.Clamp(2 * _starts[id].Delay.Ticks, RetryDelay.Ticks, MaxRetryDelay.Ticks));
         _starts[id] = new Attempt(now + delay, delay, refusal, mayPass);
+        _paths.EndStart(id, now + RetryDelay);
     }
 
     /// <summary>The part of the node's report that this machine knows.</summary>

@@ -14,8 +14,9 @@ internal sealed class Healer
     private readonly RestartLimit _restarts = new();
 
     /// <summary>Why the instances of a service never move to get away from a crash, as a clause; null if they may.</summary>
-    public static string? FindTie(ListedService service) =>
+    public static string? FindTie(ListedService service, IntentSnapshot intent) =>
         service.Statement.Program.Volumes.Count > 0 ? "its volume is on that node"
+        : intent.BindingMountsOf(service) is [var mount, ..] ? $"its data in {mount.Source} is on that node"
         : service.Statement.Program.Beside is { } main ? $"it runs beside {main}"
         : service.Statement.On is not null ? "its statement runs one instance on each node"
         : null;
@@ -42,11 +43,11 @@ internal sealed class Healer
         var delay = situation.Restraint != Restraint.None ? "proctor is on hold"
             : versions.Record?.IsGuarded == true ? "an update is under way"
             : null;
-        var health = watch.Crashes.Look(name, current, FindTie(service) ?? delay, situation.Book, situation.Now);
+        var health = watch.Crashes.Look(name, current, FindTie(service, situation.Intent) ?? delay, situation.Book, situation.Now);
         if (restartsUnhealthy)
         {
             health = watch.Unhealthy.Look(service.Statement, current, delay is null, situation.Book, situation.Refusals, health, situation.Now);
-            health = watch.Hangs.Look(name, current, FindTie(service) is null, situation.Book, health, situation.Now);
+            health = watch.Hangs.Look(name, current, FindTie(service, situation.Intent) is null, situation.Book, health, situation.Now);
         }
         if (!watch.Crashes.IsEmpty || (restartsUnhealthy && !(watch.Unhealthy.IsEmpty && watch.Hangs.IsEmpty)))
             _watches[name] = watch;

@@ -39,6 +39,7 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
             : null;
         instances = pairs?.Reconciled ?? instances;
         var volumes = situation.VolumesOf(name);
+        var mounts = versions?.Effective is { } effective ? situation.MountsOf(effective) : null;
         var health = situation.Health[name] = _healer.Look(name, versions, instances, situation);
         var outcome = versions?.Effective is { } service
             ? StepPlanned(FactsOf(versions, service), situation, table)
@@ -55,19 +56,20 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
             Replacing = assigned.Count - assigned.DistinctBy(instance => instance.Assignment.Index).Count(),
             Limited = assigned.FirstOrDefault(instance => instance.KernelHarm is not null),
             IsStopping = isStopping || outcome.IsStopping,
-            Writes = [.. outcome.Writes, .. mayBind ? volumes.Writes() : []],
+            Writes = [.. outcome.Writes, .. mayBind ? volumes.Writes().Concat(mounts?.Writes() ?? []) : []],
             Due = Instant.Min(Instant.Min(outcome.Due, health.Due), situation.Refusals.NextExpiry(name, situation.Now)),
         };
 
         ServiceFacts FactsOf(ServiceVersions versions, ListedService service)
         {
-            var plan = table.Plan(situation.InputFor(service, instances, volumes) with { MaxRebalanceMoves = moves });
+            var plan = table.Plan(situation.InputFor(service, instances, volumes, mounts!) with { MaxRebalanceMoves = moves });
             var records = situation.Book.RecordsOf(name);
             var facts = new ServiceFacts(situation.Intent, versions, plan, instances, situation.Book.Nodes)
             {
                 Live = [.. records.Select(record => record.Assignment ?? (record.HasExited ? null : record.Origin)).OfType<Assignment>()],
                 Leaving = records.Where(record => record.IsLeaving).ToLookup(record => record.Report!.Status.Index, record => record.Node),
                 Volumes = volumes,
+                Mounts = mounts!,
                 Pairs = pairs,
                 Health = health,
                 FindUser = node => StopSequence.FindUser(service, situation.Book.Nodes[node], situation.Catalog),
@@ -97,7 +99,7 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
         return outcome with { Duties = duties, MoveChanges = step.Changes, MovesWaitFor = step.WaitsFor, Due = Instant.Min(outcome.Due, step.Due) };
     }
 
-    private static HashSet<string> ListMovable(ServiceFacts facts) => facts.Service.IsJob || Healer.FindTie(facts.Service) is not null
+    private static HashSet<string> ListMovable(ServiceFacts facts) => facts.Service.IsJob || Healer.FindTie(facts.Service, facts.Intent) is not null
         ? []
         : [.. facts.Instances
             .Where(it => it.State == InstanceStates.Backoff && facts.IsNew(it))
@@ -168,7 +170,9 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
                 || UnreplacedStops.Interrupted(facts.Plan, facts.Instances).Any(),
             Duties = ServiceDuties.Of(facts, step),
             StopsLast = step.StopsLast,
-            Due = step.StopsLast ? Instant.Min(outcome.Due, situation.Now + StopSequence.LookPeriod) : outcome.Due,
+            Due = step.StopsLast || facts.Mounts.AwaitsWriter
+                ? Instant.Min(outcome.Due, situation.Now + StopSequence.LookPeriod)
+                : outcome.Due,
             Movable = ListMovable(facts),
         };
     }

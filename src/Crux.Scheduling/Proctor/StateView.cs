@@ -2,6 +2,7 @@ using Crux.Intent;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
+using Crux.Scheduling.Volumes;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Proctor;
@@ -75,6 +76,8 @@ internal static class StateView
                 yield return volume;
             }
         }
+        foreach (var mount in MountRecords.Describe(situation.Intent, situation.Book))
+            yield return mount;
     }
 
     private static IEnumerable<AbsentNode> DescribeAbsent(ProctorSnapshot snapshot, string list)

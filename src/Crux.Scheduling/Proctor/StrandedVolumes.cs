@@ -15,7 +15,7 @@ internal static class StrandedVolumes
     public static IEnumerable<Trouble> Find(Situation situation, string horde)
     {
         var successors = new Successors(situation.Book.Nodes, node => Successors.HadNamesake(situation.Intent, node));
-        return situation.Intent.Volumes
+        return situation.Intent.Volumes.Concat(situation.Intent.Mounts)
             .Where(it => it.Value.Created && successors.Find(VolumeBook.NodeOf(it.Value), it.Value.Node) is not null)
             .Where(it => VolumeId.TryParse(it.Key, out var id) && ServiceNames.IsIn(horde, id.Service))
             .GroupBy(it => it.Value.Node, it => it.Key)

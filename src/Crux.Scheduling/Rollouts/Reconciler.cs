@@ -17,6 +17,9 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
     // The lease separates only instances that are both exclusive.
     private readonly bool _changesExclusive = facts.Live.Any(assignment => assignment.Exclusive != facts.Plan.Service.Program.IsExclusive);
 
+    // Two processes must never write to one mount, unless its line says 'shared'.
+    private readonly bool _stopsFirst = facts.Plan.Service.Program.IsStopFirst || facts.Plan.Service.Program.StorageMounts.Any();
+
     // An instance that was refused and has no other node is as unavailable as one that is starting.
     private int _unavailable = wave is null ? Math.Min(facts.Plan.Unplaced, facts.Refusals.Count) : 0;
 
@@ -67,7 +70,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
     private void RetireUnplanned(int index, Misplacement? misplacement)
     {
         var best = facts.At(index).Where(it => !facts.Volumes.IsOnOrphan(it)).MinBy(it => (it.Stage, !it.IsServing));
-        if (_gaps > 0 && misplacement is null && best is { IsServing: true, Assignment.Volumes.Count: 0 })
+        if (_gaps > 0 && misplacement is null && best is { IsServing: true } && !facts.HasStorage(best))
         {
             _gaps--;
             Retire(facts.At(index), instance => instance == best);
@@ -132,11 +135,15 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         }
         _unavailable++;
         Retire(old, instance => !_changesExclusive && CanOverlap(instance, slot));
-        if (_changesExclusive)
+        if (_changesExclusive || AwaitsOtherNode(slot))
             WaitsFor = "its old instances to exit";
         else if (inTheWay.TrueForAll(CanStop))
             Starts.Add((slot, Service, wave is null ? TrafficStage.Active : TrafficStage.Staged));
     }
+
+    // On one node the dean starts the new instance as soon as the old one has exited. It knows nothing of other nodes.
+    private bool AwaitsOtherNode(Slot slot) =>
+        _stopsFirst && facts.At(slot.Index).Select(it => it.Node).Concat(facts.Leaving[slot.Index]).Any(node => node != slot.Node);
 
     // For an index that the rollout has not reached. It still survives the loss or the drain of its node.
     private void KeepOld(Slot slot, ListedService? fallback)
@@ -147,7 +154,7 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
             return;
         Retire(facts.At(slot.Index), instance => instance == kept || (kept is not { IsReady: true } && old.Contains(instance)));
         if (kept is null && fallback is { Statement.Program.IsExclusive: false } && !Plan.Service.Program.IsExclusive && facts.At(slot.Index).Where(facts.IsNew).All(CanStop)
-            && facts.Volumes.Claim(slot, fallback) is null)
+            && !AwaitsOtherNode(slot) && facts.ClaimStorage(slot, fallback) is null)
             Starts.Add((slot, fallback, TrafficStage.Active));
     }
 
@@ -169,7 +176,9 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
         || old.State == InstanceStates.Unknown
         || (old.IsUp && !facts.NeedsRestart(old) && facts.IsCurrent(old) && !facts.IsDraining(old.Node));
 
-    private bool Conflicts(PlacedInstance old, Slot replacement) => old.Assignment.Exclusive || Plan.Service.Program.IsExclusive || (old.Assignment.Volumes.Count > 0 && Plan.Service.Program.Volumes.Count > 0)
+    private bool Conflicts(PlacedInstance old, Slot replacement) =>
+        _stopsFirst || old.Assignment.Exclusive || Plan.Service.Program.IsExclusive
+        || (old.Assignment.Volumes.Count > 0 && Plan.Service.Program.Volumes.Count > 0)
         || (old.Assignment.Beside.Length > 0 && old.Assignment.Beside == facts.Pairs?.MainAt(replacement))
         || (old.Node == replacement.Node && Plan.Service.Program.FixedPorts.Any(old.Assignment.FixedPorts.Contains));
 

@@ -30,6 +30,8 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
 
     public required VolumeBook Volumes { get; init; }
 
+    public required MountBook Mounts { get; init; }
+
     public required ServiceHealth Health { get; init; }
 
     /// <summary>See <see cref="StopSequence.FindUser"/>.</summary>
@@ -83,10 +85,20 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
     public bool IsCurrent(PlacedInstance instance) =>
         IsNew(instance) && !Intent.HasRestarted(Service.Name, instance.Assignment.Restart);
 
-    /// <summary>What a new instance must wait for; null if nothing. It claims the instance's volumes.</summary>
+    /// <summary>What a new instance must wait for; null if nothing. It claims the instance's storage.</summary>
     public string? FindObstacle(Slot slot) => Unmet ?? FindMissingMain(slot) ?? (Refusals.TryGetValue(slot.Node, out var reason)
         ? $"{Nodes[slot.Node].Inventory.Name}, which refused it: {reason}"
-        : Volumes.Claim(slot, Service));
+        : ClaimStorage(slot, Service));
+
+    /// <summary>Claims volumes and mounts together, so that one write stores all their bindings.</summary>
+    public string? ClaimStorage(Slot slot, ListedService version)
+    {
+        var ofMounts = Mounts.Claim(slot);
+        return Volumes.Claim(slot, version) ?? ofMounts;
+    }
+
+    /// <summary>Whether an instance may have data on its node.</summary>
+    public bool HasStorage(PlacedInstance instance) => instance.Assignment.Volumes.Count > 0 || Plan.Service.Program.StorageMounts.Any();
 
     /// <summary>Why a new instance might not start on a node after an old one has stopped; null if the node is ready.</summary>
     public string? FindUnready(NodeId node)

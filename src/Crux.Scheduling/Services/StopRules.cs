@@ -29,13 +29,13 @@ internal static class StopRules
         var follows = misplacement.Kind == MisplacementKind.LeftBehind
             && facts.Plan.Service.PlacedAfter().All(name => facts.IsListed(name) || instance.Assignment.Follows.Contains(name));
         var isReverted = facts.Versions.Record?.IsBackwards == true && !facts.IsNew(instance);
-        // A drain leaves an instance with a volume running, also when a percentage has no index for it.
-        var isDrained = facts.IsDraining(instance.Node) && (facts.Plan.Service.On is not null || instance.Assignment.Volumes.Count == 0);
+        // A drain leaves an instance with storage running, also when a percentage has no index for it.
+        var isDrained = facts.IsDraining(instance.Node) && (facts.Plan.Service.On is not null || !facts.HasStorage(instance));
         return follows || isDrained || isReverted || IsReplaced(facts, misplacement, instance);
     }
 
     // An update or a restart has asked for new instances, and all that the count asks for serve.
     private static bool IsReplaced(ServiceFacts facts, Misplacement misplacement, PlacedInstance instance) =>
-        misplacement.Kind == MisplacementKind.BeyondCount && instance.Assignment.Volumes.Count == 0 && !facts.IsCurrent(instance)
+        misplacement.Kind == MisplacementKind.BeyondCount && !facts.HasStorage(instance) && !facts.IsCurrent(instance)
         && facts.Plan.Slots.Count > 0 && facts.Plan.Slots.All(slot => facts.Newcomer(slot) is { IsReady: true });
 }

@@ -46,6 +46,8 @@ public static class MoveRecords
             // An instance that does not serve on its new node must be able to leave again.
             : last is not null && last.IsUnderWay() && last.Phase != MovePhase.Starting
                 ? $"The volumes of {owner} are moving already. Wait for that, or add --cancel."
+            : MountRecords.FindBindingPath(intent, ParseOwner(owner)!.Value.Service) is { } path
+                ? $"{owner} also writes to {path} of {home.Node}, which would stay behind. Make that mount a volume, 'read-only' or 'shared'."
             : home.Node == to ? $"The volumes of {owner} are on {to} already."
             : "";
         return problem.Length > 0 ? null : new VolumeMove

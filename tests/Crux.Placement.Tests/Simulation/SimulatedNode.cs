@@ -218,7 +218,10 @@ internal sealed class SimulatedNode(int number)
             if (refusal.Length == 0)
                 _processes[spec.Id] = (spec, new InstanceStatus { Id = spec.Id, Instance = spec.Instance, Index = spec.Index, Ports = { spec.Ports.ToDictionary(port => port.Name, port => port.Number) } }, Instant.Zero);
             if (refusal.Length == 0)
+            {
                 _processes[spec.Id].Status.Beside = spec.Beside?.Id ?? "";
+                _processes[spec.Id].Status.WrittenPaths.AddRange(spec.WrittenPaths());
+            }
             Volumes.UnionWith(spec.Volumes.Where(_ => refusal.Length == 0).Select(volume => $"{ServiceNames.ApiOf(spec.Instance)}.{spec.Index}.{volume.Name}"));
             Dean.Started(spec.Id, refusal, now);
         }

@@ -1,0 +1,35 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Crux.Khan.Model;
+
+/// <summary>A <c>mount</c> line.</summary>
+/// <param name="Source">A file or a directory of the node.</param>
+/// <param name="Target">Its path in the container.</param>
+public sealed record MountLine(string Source, string Target, bool IsReadOnly)
+{
+    private const int MaxLabelLength = 24;
+    private const int HashBytes = 3;
+
+    /// <summary>Whether the path is the same on every node, and safe for several writers.</summary>
+    public bool IsShared { get; init; }
+
+    /// <summary>Whether the program may keep data there that only this node has.</summary>
+    public bool IsStorage => !IsReadOnly && !IsShared;
+
+    /// <summary>The last part of its id in <c>crux volume ls</c>. It depends only on the source, and is stored.</summary>
+    public string Name
+    {
+        get
+        {
+            var lastPart = Source[(Source.LastIndexOf('/') + 1)..];
+            var label = string.Concat(lastPart.Where(char.IsAsciiLetterOrDigit).Take(MaxLabelLength));
+            var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Source)).AsSpan(0, HashBytes));
+            return label.Length > 0 ? $"mount-{label}-{hash}" : $"mount-{hash}";
+        }
+    }
+
+    /// <summary>Whether two absolute paths are the same, or one is below the other.</summary>
+    public static bool Overlap(string one, string other) =>
+        $"{one}/".StartsWith($"{other}/", StringComparison.Ordinal) || other.StartsWith($"{one}/", StringComparison.Ordinal);
+}

@@ -1,0 +1,149 @@
+using Crux.Intent;
+using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
+using Crux.Khan.Model;
+using Crux.Khan.Planning;
+using Crux.Picket;
+using Crux.Scheduling.Nodes;
+using Crux.Store;
+using Google.Protobuf;
+
+namespace Crux.Scheduling.Volumes;
+
+/// <summary>
+/// Which node has the data of each writable mount of one service, at one step of proctor.
+/// An instance starts only after its binding is stored, so no later proctor starts it on the same path of another node.
+/// </summary>
+internal sealed class MountBook
+{
+    private readonly ListedService _service;
+    private readonly Catalog _catalog;
+    private readonly NodeBook _book;
+    private readonly List<MountLine> _mounts;
+
+    /// <summary>Also those of paths that the service no longer mounts.</summary>
+    private readonly Dictionary<VolumeId, VolumeBinding> _bindings = [];
+
+    private readonly SortedDictionary<int, (NodeId Node, string Rule)> _homes = [];
+    private readonly Dictionary<int, NodeId> _claims = [];
+
+    public MountBook(ListedService service, Catalog catalog, NodeBook book)
+    {
+        _service = service;
+        _catalog = catalog;
+        _book = book;
+        _mounts = catalog.Intent.BindingMountsOf(service);
+        if (_mounts.Count == 0)
+            return;
+
+        foreach (var (id, binding) in MountRecords.Of(Intent, service.Name))
+            _bindings[id] = binding;
+        foreach (var (id, binding) in _bindings.Where(it => _mounts.Exists(mount => mount.Name == it.Key.Name)))
+        {
+            // A binding from a backup may be older than the instance that runs.
+            if (!Intent.IsRestored(IntentKeys.Mounts + id) || FindRunning(id.Index) is null)
+                _homes.TryAdd(id.Index, (VolumeBook.NodeOf(binding), $"the mount {id} binds it to {binding.Node}"));
+        }
+
+        // An instance that ran before it had a binding has its data where it runs.
+        foreach (var index in book.InstancesOf(service.Name).Select(it => it.Assignment.Index).Where(it => !_homes.ContainsKey(it)))
+        {
+            if (FindRunning(index) is { } node)
+                _homes[index] = (node, $"the mount {IdOf(index, _mounts[0])} binds it to {NameOf(node)}");
+        }
+    }
+
+    public IEnumerable<(Slot Slot, string Rule)> Bound =>
+        _homes.Select(it => (new Slot(_service.Name, it.Key, it.Value.Node), it.Value.Rule));
+
+    /// <summary>Whether a claim waits for another service. No event of that one concerns this service, so it must look again.</summary>
+    public bool AwaitsWriter { get; private set; }
+
+    private IntentSnapshot Intent => _catalog.Intent;
+
+    /// <summary>Where a new instance finds the files that it shares with others; null if it shares none.</summary>
+    public SharedPaths? FindSharedPaths()
+    {
+        var mounts = Intent.MountsOf(_service).Where(it => it.IsStorage || Intent.UsersOf(_service, it).Any()).ToList();
+        if (mounts.Count == 0)
+            return null;
+
+        // Any service's binding counts, so that the data is found again after a rename, or from another list.
+        var homes = Intent.Mounts
+            .Where(it => it.Value.Created && mounts.Exists(mount => MountLine.Overlap(mount.Source, it.Value.Path)))
+            .Where(it => VolumeId.TryParse(it.Key, out var id) && HordeNames.HordeOf(id.Service) == _service.Horde)
+            .Select(it => (VolumeBook.NodeOf(it.Value), $"the mount {it.Key} has its data on {it.Value.Node}"));
+        var users = mounts.SelectMany(mount => Intent.UsersOf(_service, mount)).Distinct();
+        return new(mounts[0].Source, [.. homes], [.. users]);
+    }
+
+    /// <summary>Asks for the mounts of an instance. Returns what it waits for; null if it may start.</summary>
+    public string? Claim(Slot slot)
+    {
+        if (_mounts.Count == 0)
+            return null;
+
+        _claims[slot.Index] = slot.Node;
+        if (_mounts.Select(mount => IdOf(slot.Index, mount)).FirstOrDefault(id => !IsBound(id, slot.Node)) is { Name: not null } unbound)
+            return $"group info to record the mount {unbound}";
+
+        // Such an instance is about to stop, except during a hold.
+        var unlisted = _book.Nodes[slot.Node].Instances.Values
+            .Where(it => it is { Report.Local: false, HasExited: false } && !_catalog.Services.ContainsKey(it.Service));
+        var writer = unlisted.FirstOrDefault(it => it.Report!.Status.WrittenPaths.Any(IsMounted));
+        AwaitsWriter |= writer is not null;
+        return writer is null ? null : $"{writer.Service} to stop, which writes to the same path";
+    }
+
+    /// <summary>The changes to the bindings, after all claims of the step.</summary>
+    public IEnumerable<InfoWrite> Writes()
+    {
+        var homes = _homes.Select(it => (Index: it.Key, it.Value.Node))
+            .UnionBy(_claims.Select(it => (Index: it.Key, Node: it.Value)), it => it.Index);
+        foreach (var (index, node) in homes.Where(it => IsConnected(it.Node)))
+        {
+            var hasRun = RecordsAt(index, node).Any(HasRun);
+            var isWanted = _claims.ContainsKey(index) || RecordsAt(index, node).Any(it => it.Assignment is not null);
+            foreach (var mount in _mounts)
+            {
+                var id = IdOf(index, mount);
+                var isBound = IsBound(id, node);
+                if (isBound && _bindings[id].Created)
+                    continue;
+                if (hasRun || (isWanted && !isBound))
+                    yield return new(IntentKeys.Mounts + id, NewBinding(mount, node, hasRun).ToByteArray());
+                // The node has refused the instance, as when it lacks the path. So another node may have the data.
+                else if (isBound && !isWanted)
+                    yield return new(IntentKeys.Mounts + id, null);
+            }
+        }
+    }
+
+    // A stopped instance does not count: it may be from before the operator has released the mount.
+    private static bool HasRun(InstanceRecord record) => record.Report is { Started: true } && !record.HasExited;
+
+    private VolumeBinding NewBinding(MountLine mount, NodeId node, bool hasRun) => new()
+    {
+        Version = VolumeBook.Version,
+        NodeId = MoveRecords.BytesOf(node),
+        Node = NameOf(node),
+        Created = hasRun,
+        Path = mount.Source,
+    };
+
+    private NodeId? FindRunning(int index) => _book.InstancesOf(_service.Name)
+        .FirstOrDefault(it => it.Assignment.Index == index && it.Report is { Started: true })?.Node;
+
+    private IEnumerable<InstanceRecord> RecordsAt(int index, NodeId node) => _book.RecordsOf(_service.Name)
+        .Where(it => it.Node == node && (it.Assignment?.Index ?? it.Report?.Status.Index) == index);
+
+    private VolumeId IdOf(int index, MountLine mount) => new(_service.Name, index, mount.Name);
+
+    private bool IsBound(VolumeId id, NodeId node) => _bindings.TryGetValue(id, out var binding) && VolumeBook.NodeOf(binding) == node;
+
+    private bool IsMounted(string path) => _mounts.Exists(mount => MountLine.Overlap(mount.Source, path));
+
+    private bool IsConnected(NodeId node) => _book.Nodes.GetValueOrDefault(node) is { AwaySince: null };
+
+    private string NameOf(NodeId node) => _book.Nodes[node].Inventory.Name;
+}

@@ -1,0 +1,76 @@
+using System.Globalization;
+using Crux.System.Tests.Lab;
+
+namespace Crux.System.Tests.Running;
+
+/// <summary>Real PostgreSQL from a Compose file, with its data in a folder beside that file.</summary>
+public sealed class DatabaseUpdateTests
+{
+    private const string Registry = "127.0.0.1:5000";
+
+    private const string Project = $$"""
+        name: shop
+        services:
+          db:
+            image: {{Registry}}/postgres:1
+            environment:
+              DATA: /var/lib/postgresql/data
+              TZ: ${ZONE:-UTC}
+            volumes:
+              - ./pgdata:/var/lib/postgresql/data
+            healthcheck: {test: [CMD, psql, -h, 127.0.0.1, -U, postgres, -c, select 1], interval: 1s}
+            deploy: {update_config: {monitor: 1s} }
+          writer:
+            image: {{Registry}}/postgres:1
+            environment: {PGHOST: db, PGUSER: postgres, PGPASSWORD: pear, PGCONNECT_TIMEOUT: "2"}
+            depends_on: {db: {condition: service_healthy} }
+            stop_signal: SIGKILL
+            command:
+              - sh
+              - -c
+              - psql -qc 'create table rows (n int)'; n=0; while :; do n=$$((n+1)); psql -qc "insert into rows values ($$n)" && echo "committed $$n"; sleep 0.05; done
+        """;
+
+    private const string Committed = "crux logs shop-writer --tail 100000 | grep -oP 'committed \\K[0-9]+'";
+
+    [Fact]
+    public async Task Every_row_that_was_acknowledged_during_an_update_is_there_afterwards()
+    {
+        Assert.SkipUnless(OperatorShell.IsMachinesRoot, "Containers need the machine's root.");
+        await using var flock = await RunningFlock.CreateAsync(1);
+        var shell = await StartAsync(flock);
+        await shell.RunAsync("crux apply compose.yaml --wait");
+        await shell.UntilAsync($"[ $({Committed} | wc -l) -ge 5 ]");
+
+        await shell.RunAsync("ZONE=CET crux apply compose.yaml --wait");
+        var before = Numbers(await shell.RunAsync(Committed));
+        await shell.UntilAsync($"[ $({Committed} | wc -l) -ge {before.Count + 5} ]");
+
+        var acknowledged = Numbers(await shell.RunAsync(Committed));
+        var stored = Numbers(await shell.RunAsync("crux exec shop-db -- psql -h 127.0.0.1 -U postgres -Atc 'select n from rows'"));
+        Assert.Empty(acknowledged.Except(stored));
+        Assert.Equal("CET\n", await shell.RunAsync("crux exec shop-db -- sh -c 'echo $TZ'"));
+        Assert.DoesNotContain("not properly shut down", await shell.RunAsync("crux logs shop-db --tail 1000"));
+        Assert.Matches(@"shop-db\.0\.mount-pgdata-\w+ +node1 +in-use +- +/\S+/pgdata", await shell.RunAsync("crux volume ls"));
+    }
+
+    private static List<int> Numbers(string lines) =>
+        [.. lines.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => int.Parse(line, CultureInfo.InvariantCulture))];
+
+    private static async Task<OperatorShell> StartAsync(RunningFlock flock)
+    {
+        var lab = flock.Flock.Lab.Directory;
+        var shell = new OperatorShell(flock, flock.Nodes[0], lab.FullName);
+        flock.Nodes[0].Start("--consent", flock.Write("consent", $"mount \"{lab.FullName}\"\n"));
+        flock.Write("registry.yml", $"version: 0.1\nstorage: {{filesystem: {{rootdirectory: {lab.In("registry")}}}}}\nhttp: {{addr: '{Registry}'}}\n");
+        shell.Start("exec docker-registry serve registry.yml");
+        DebianImages.Postgres(lab.In("postgres-1"));
+        await shell.UntilAsync($"skopeo copy -q --dest-tls-verify=false oci:postgres-1 docker://{Registry}/postgres:1");
+        flock.Write("compose.yaml", Project);
+        // A folder that holds files is mounted.
+        await shell.RunAsync("mkdir pgdata; touch pgdata/password; chown -R 70:71 pgdata");
+        await shell.UntilAsync("crux flock seal --solo");
+        await flock.UntilAsync(["lists"], _ => true);
+        return shell;
+    }
+}
