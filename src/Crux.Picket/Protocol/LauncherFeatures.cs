@@ -5,6 +5,11 @@ namespace Crux.Picket.Protocol;
 /// <summary>What a launcher may lack. An older one would ignore the fields of a spec that it does not know, so the node asks first.</summary>
 internal static class LauncherFeatures
 {
+    /// <summary>One for each such field.</summary>
+    private static readonly Func<InstanceSpec, bool>[] LatestFields =
+    [
+    ];
+
     public const string Gateway = "gateway", PrivateNetwork = "private-network";
 
     /// <summary>Folders, and the modes of files.</summary>
@@ -27,6 +32,12 @@ internal static class LauncherFeatures
     /// <summary>It unpacks an image ahead of its start.</summary>
     public const string EarlyUnpacking = "early-unpacking";
 
+    /// <summary>It knows every field of a spec that this build knows.</summary>
+    public const string Latest = "launcher-0.4";
+
+    /// <summary>Whether the spec has a field that only a launcher with <see cref="Latest"/> obeys.</summary>
+    public static bool NeedsLatest(InstanceSpec spec) => LatestFields.Any(isSet => isSet(spec));
+
     public static bool NeedsImageSettings(InstanceSpec spec) =>
         spec.Container is not null || spec.Ulimits.Count > 0 || spec.Check is { TimeoutMs: > 0 } or { MaxFailures: > 0 };
 
@@ -34,7 +45,7 @@ internal static class LauncherFeatures
     /// <param name="isIsolating">Whether it gives instances their own uids and mounts.</param>
     public static List<string> Find(bool isIsolating)
     {
-        List<string> features = [Gateway, Folders, Terminals, ImageSettings, Sidecars, VolumeRuns, Snapshots, EarlyUnpacking];
+        List<string> features = [Gateway, Folders, Terminals, ImageSettings, Sidecars, VolumeRuns, Snapshots, EarlyUnpacking, Latest];
         if (isIsolating && NetworkTable.IsPossible)
             features.Add(PrivateNetwork);
         return features;
@@ -43,6 +54,8 @@ internal static class LauncherFeatures
     /// <summary>Why a launcher with these features can't run the spec; null if it can.</summary>
     public static string? FindProblem(InstanceSpec spec, IReadOnlyCollection<string> features)
     {
+        if (NeedsLatest(spec) && !features.Contains(Latest))
+            return "Its settings need a newer launcher than this node's. Run 'systemctl restart fulcrum-launcher'.";
         if (spec.PrivateNetwork && !features.Contains(PrivateNetwork))
             return "'network private' needs the program nft, and a launcher of release 0.3.0 that runs as root. See docs/concepts/networks.md.";
         if ((spec.Folders.Count > 0 || spec.Files.Any(file => file.HasMode)) && !features.Contains(Folders))

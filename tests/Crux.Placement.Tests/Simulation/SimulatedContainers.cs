@@ -11,7 +11,7 @@ internal static class SimulatedContainers
     public static SimulatedFlock NewFlock(int nodes)
     {
         var flock = new SimulatedFlock(nodes);
-        string[] attributes = ["crun", "image-settings", "container-init", "private-networks", "consent mount \"/srv\""];
+        string[] attributes = ["crun", "launcher-0.4", "image-settings", "container-init", "private-networks", "consent mount \"/srv\""];
         foreach (var node in flock.Nodes)
         {
             foreach (var attribute in attributes)
