@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using Crux.Cli.Completion;
+using Crux.Pastiche.Archives;
 
 namespace Crux.Cli;
 
@@ -37,6 +38,12 @@ internal static class CruxCommand
             EnableDefaultExceptionHandler = false,
             ProcessTerminationTimeout = Farewell,
         };
+        // The command would use another file or value than was meant. The argument may be a secret, so it is not shown.
+        if (arguments.ToList().FindIndex(NameText.IsDamaged) is >= 0 and var place)
+        {
+            var text = $"Argument {place + 1} is not valid UTF-8. Rename the file, or convert the text.";
+            return new CommandRun(terminal, options, parsed).Fail(ExitCode.Usage, text);
+        }
         if (parsed.Action is ParseErrorAction)
             return Misread(parsed, new CommandRun(terminal, options, parsed), root);
         if (Typos.OptionAsName(parsed) is { } stray)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Crux.Begat.Rules;
 using Crux.Begat.Storage;
@@ -14,7 +15,7 @@ public sealed class BuildTests : IDisposable
 
     private readonly string _root = Directory.CreateTempSubdirectory("crux-").FullName;
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose() => Workspace.Delete(_root);
 
     [Fact]
     public async Task Only_changed_content_runs_a_recipe()
@@ -178,6 +179,32 @@ public sealed class BuildTests : IDisposable
             await RunAsync($"build \"a\" {{\nenv PATH = \"{In("bin")}\"\ntool \"cat\"\nrun \"cat > a\"\n}}", inBubblewrap: false);
             Assert.Equal(version + "\n", File.ReadAllText(In("a")));
         }
+    }
+
+    [Theory]
+    [InlineData("touch src/$odd.c")]
+    [InlineData("mkdir src/$odd; touch src/$odd/b.c")]
+    public async Task A_glob_refuses_a_name_that_is_not_UTF8_instead_of_leaving_it_out(string script)
+    {
+        Write("src/a.c", "");
+        using var shell = Process.Start("sh", ["-ec", $"cd {_root}; odd=$(printf 'caf\\351'); {script}"]);
+        await shell.WaitForExitAsync(TestContext.Current.CancellationToken);
+
+        var problem = await Assert.ThrowsAsync<BuildException>(() => RunAsync("build \"all\" from glob(\"src/**/*.c\") { run \"touch all\" }"));
+        Assert.Contains("not valid UTF-8", problem.Message, StringComparison.Ordinal);
+        Assert.Equal("Built", await BuildAsync("build \"all\" from glob(\"src/**/*.c\", \"!src/caf*\") { run \"touch all\" }"));
+    }
+
+    [Theory]
+    [InlineData("touch $odd; mkdir d$odd; touch d$odd/a", StepState.Built)]
+    [InlineData("touch out/$odd", StepState.Failed)]
+    [InlineData("ln -s $odd out/link", StepState.Failed)]
+    public async Task A_name_that_is_not_UTF8_fails_a_step_only_in_its_output_and_never_the_next_build(string script, StepState state)
+    {
+        var result = Assert.Single(await RunAsync($"build \"out/\" {{ run \"mkdir -p out; odd=$(printf 'caf\\\\351'); {script}\" }}"));
+
+        Assert.Equal((state, state == StepState.Failed), (result.State, result.Reason.Contains("not valid UTF-8", StringComparison.Ordinal)));
+        Assert.Equal("Built", await BuildAsync("build \"next\" { run \"touch next\" }"));
     }
 
     private void AssertOnly(params string[] names) => Assert.Equal(names, Directory.GetFiles(_root, "*", SearchOption.AllDirectories).Select(Path.GetFileName).Except(["lock", ".gitignore"]));

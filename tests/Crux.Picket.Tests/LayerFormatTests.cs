@@ -42,10 +42,10 @@ public sealed class LayerFormatTests : IDisposable
         {
             var values = Enumerable.Range(0, random.Next(1, 4)).Select(_ => random.GetItems("\n= 19\0\u00ff"u8, random.Next(120))).ToList();
             byte[] records = [.. Record("path", [1]), .. values.SelectMany(value => Record("SCHILY.xattr.user.a", value))];
-            Assert.Equal(values, PaxRecords.FindAttributes(records).Select(it => records[it.Value]));
+            Assert.Equal(values, PaxRecords.Parse(records).Skip(1).Select(it => records[it.Value]));
             records[random.Next(records.Length)] = random.GetItems("\n= -09\0"u8, 1)[0];
             var damaged = records[..random.Next(records.Length + 1)];
-            var problem = Xunit.Record.Exception(() => PaxRecords.FindAttributes(damaged).ConvertAll(it => damaged[it.Value]));
+            var problem = Xunit.Record.Exception(() => PaxRecords.Parse(damaged).ConvertAll(it => damaged[it.Value]));
             Assert.True(problem is null or InvalidDataException, $"{problem}");
         }
 

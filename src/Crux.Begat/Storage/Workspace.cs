@@ -1,6 +1,6 @@
+using System.Diagnostics;
 using Crux.Begat.Rules;
 using Microsoft.Extensions.FileSystemGlobbing;
-using Microsoft.Extensions.FileSystemGlobbing.Abstractions;
 
 namespace Crux.Begat.Storage;
 
@@ -44,7 +44,8 @@ public sealed class Workspace : IDisposable
         var matcher = new Matcher(StringComparison.Ordinal).AddExclude($"**/{FileNames.CacheFolder}").AddExclude("**/.git");
         foreach (var pattern in patterns)
             _ = pattern.StartsWith('!') ? matcher.AddExclude(pattern[1..]) : matcher.AddInclude(pattern);
-        return matcher.Execute(new DirectoryInfoWrapper(new DirectoryInfo(Root))).Files.Select(file => file.Path).Where(Exists).Order(StringComparer.Ordinal);
+        var matches = matcher.Execute(new GlobFolder(Root)).Files.Select(file => GlobFolder.DemandText(file.Path));
+        return matches.Where(Exists).Order(StringComparer.Ordinal);
     }
 
     /// <summary>Whether a name leads to a regular file.</summary>
@@ -69,15 +70,31 @@ public sealed class Workspace : IDisposable
         return await _cache;
     }
 
-    /// <summary>Removes a folder, also if a recipe has made parts of it read-only.</summary>
+    /// <summary>Removes a folder, also if a recipe has made parts of it read-only, or has left names that are not UTF-8.</summary>
     internal static void Delete(string folder)
+    {
+        try
+        {
+            DeleteNamedAsText(folder);
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            // .NET can't name such a file. Left there, it would fail every later build.
+            using var shell = Process.Start("/bin/sh", ["-c", "exec 2>/dev/null; chmod -R u+rwX -- \"$0\"; rm -rf -- \"$0\"", folder]);
+            shell.WaitForExit();
+            if (Directory.Exists(folder))
+                throw;
+        }
+    }
+
+    private static void DeleteNamedAsText(string folder)
     {
         if (new DirectoryInfo(folder) is not { Exists: true } found)
             return;
         if (found.LinkTarget is null)
         {
             found.UnixFileMode |= UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-            Array.ForEach(Directory.GetDirectories(folder), Delete);
+            Array.ForEach(Directory.GetDirectories(folder), DeleteNamedAsText);
         }
         found.Delete(recursive: true);
     }

@@ -35,6 +35,8 @@ internal sealed class FolderReader
             throw new IOException($"It has more than {FolderRules.MaxEntries} entries.");
         foreach (var info in found.OrderBy(it => it.Name, StringComparer.Ordinal))
         {
+            if (NameText.FindProblem(info, prefix + info.Name) is { } problem)
+                throw new IOException(problem);
             var entry = new FolderEntry { Path = prefix + info.Name };
             _folder.Entries.Add(entry);
             if (info.LinkTarget is { } target)

@@ -108,6 +108,9 @@ public sealed class ArtifactTree : IDisposable
         foreach (var entry in directory.EnumerateFileSystemInfos())
         {
             cancellationToken.ThrowIfCancellationRequested();
+            // This also finds what an archive had, because unpacking has left U+FFFD in such a name.
+            if (NameText.FindProblem(entry, prefix + entry.Name) is { } problem)
+                throw new InvalidDataException(problem);
             var name = Normalize(prefix + entry.Name);
             if (entry.LinkTarget is { } target)
             {

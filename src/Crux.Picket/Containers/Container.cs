@@ -177,16 +177,9 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
 
     private void Link(string place, string target)
     {
-        MakeDirectory(Path.GetDirectoryName(place)!);
+        RawFiles.CreateDirectory(Path.GetDirectoryName(place)!, created: Own);
         RootedTree.Remove(place);
-        Own(File.CreateSymbolicLink(place, target).FullName);
-    }
-
-    private void MakeDirectory(string path)
-    {
-        if (Directory.Exists(path))
-            return;
-        MakeDirectory(Path.GetDirectoryName(path)!);
-        Own(Directory.CreateDirectory(path).FullName);
+        RawFiles.CreateLink(place, target);
+        Own(place);
     }
 }

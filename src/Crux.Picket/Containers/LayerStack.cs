@@ -25,26 +25,26 @@ internal sealed class LayerStack(RootedTree tree, LayerTotals below = default)
     {
         _bytes += tar.Length;
         // Whiteouts concern only lower layers, wherever they stand in this one.
-        foreach (var (_, parts, _) in Read(tar))
+        foreach (var (_, parts) in Read(tar))
         {
             if (++_entries > MaxEntries)
                 throw new InvalidDataException($"It has more than {MaxEntries} files.");
             if (parts[^1].StartsWith(Whiteout, StringComparison.Ordinal))
                 Hide(string.Join('/', parts[..^1]), parts[^1]);
         }
-        foreach (var (entry, _, attributes) in Read(tar).Where(it => !it.Parts.Any(part => part.StartsWith(Whiteout, StringComparison.Ordinal))))
-            Add(entry, tree.Resolve(entry.Name, followLast: false), attributes);
+        foreach (var (entry, _) in Read(tar).Where(it => !it.Parts.Any(part => part.StartsWith(Whiteout, StringComparison.Ordinal))))
+            Add(entry, tree.Resolve(entry.Name, followLast: false));
     }
 
-    private static IEnumerable<(TarEntry Entry, string[] Parts, List<(string, byte[])> Attributes)> Read(Stream tar)
+    private static IEnumerable<(LayerEntry Entry, string[] Parts)> Read(Stream tar)
     {
-        foreach (var (entry, attributes) in LayerReader.Read(tar))
+        foreach (var entry in LayerReader.Read(tar))
         {
             var parts = RootedTree.PartsOf(entry.Name);
             if (parts.Any(part => part is ".." or Whiteout or Whiteout + "." or Whiteout + ".."))
                 throw new InvalidDataException($"The path '{entry.Name}' in a layer leads outside its folder.");
-            if (parts.Length > 0 && entry.EntryType != TarEntryType.GlobalExtendedAttributes)
-                yield return (entry, parts, attributes);
+            if (parts.Length > 0 && entry.Header.EntryType != TarEntryType.GlobalExtendedAttributes)
+                yield return (entry, parts);
         }
     }
 
@@ -54,32 +54,36 @@ internal sealed class LayerStack(RootedTree tree, LayerTotals below = default)
     {
         // A lower layer's link is about to be replaced by this directory; what it points to must stay.
         var parent = tree.Resolve(directory);
-        if (parent != Path.Join(tree.Root, directory) || !Directory.Exists(parent))
+        if (parent != Path.Join(tree.Root, directory) || !RootedTree.IsDirectory(parent))
             return;
-        foreach (var path in marker == Opaque ? Directory.GetFileSystemEntries(parent) : [Path.Join(parent, marker[Whiteout.Length..])])
-            RootedTree.Remove(path);
+        if (marker == Opaque)
+            RootedTree.Empty(parent);
+        else
+            RootedTree.Remove(Path.Join(parent, marker[Whiteout.Length..]));
     }
 
-    private void Add(TarEntry entry, string path, List<(string, byte[])> attributes)
+    private void Add(LayerEntry entry, string path)
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        if (entry.EntryType != TarEntryType.Directory || !RootedTree.IsDirectory(path))
+        var header = entry.Header;
+        RawFiles.CreateDirectory(Path.GetDirectoryName(path)!);
+        if (header.EntryType != TarEntryType.Directory || !RootedTree.IsDirectory(path))
             RootedTree.Remove(path);
-        switch (entry.EntryType)
+        switch (header.EntryType)
         {
             case TarEntryType.Directory:
-                Directory.CreateDirectory(path).UnixFileMode = entry.Mode & (UnixFileMode)0xFFF;
+                RawFiles.CreateDirectory(path);
+                RawFiles.SetMode(path, header.Mode & (UnixFileMode)0xFFF);
                 break;
             case TarEntryType.RegularFile or TarEntryType.V7RegularFile or TarEntryType.ContiguousFile:
-                using (var file = new FileStream(path, FileMode.CreateNew, FileAccess.Write, FileShare.None, bufferSize: 0))
+                using (var file = RawFiles.CreateFile(path))
                 {
-                    entry.DataStream?.CopyTo(file);
-                    File.SetUnixFileMode(file.SafeFileHandle, entry.Mode & Launching.Modes.Open);
-                    File.SetLastWriteTimeUtc(file.SafeFileHandle, entry.ModificationTime.UtcDateTime);
+                    header.DataStream?.CopyTo(file);
+                    File.SetUnixFileMode(file.SafeFileHandle, header.Mode & Launching.Modes.Open);
+                    File.SetLastWriteTimeUtc(file.SafeFileHandle, header.ModificationTime.UtcDateTime);
                 }
                 break;
             case TarEntryType.SymbolicLink:
-                File.CreateSymbolicLink(path, entry.LinkName);
+                RawFiles.CreateLink(path, entry.LinkName);
                 break;
             case TarEntryType.HardLink:
                 if (Libc.Link(tree.Resolve(entry.LinkName, followLast: false), path) < 0)
@@ -88,7 +92,7 @@ internal sealed class LayerStack(RootedTree tree, LayerTotals below = default)
             default:
                 return;
         }
-        Libc.GiveTo(path, IdOf(entry.Uid), IdOf(entry.Gid));
-        _capabilities |= LayerAttributes.Set(path, attributes);
+        Libc.GiveTo(path, IdOf(header.Uid), IdOf(header.Gid));
+        _capabilities |= LayerAttributes.Set(path, entry.Attributes);
     }
 }

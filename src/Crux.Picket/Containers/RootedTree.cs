@@ -1,7 +1,13 @@
+using Crux.Picket.Launching;
+using Crux.Picket.Linux;
+
 namespace Crux.Picket.Containers;
 
 /// <summary>Resolves paths as a process would whose root is this directory, so no link and no <c>..</c> leads outside.</summary>
-/// <remarks>Nobody else may change the tree meanwhile.</remarks>
+/// <remarks>
+/// Nobody else may change the tree meanwhile. A resolved path is a <see cref="RawPath"/>: the file classes of .NET must not get it,
+/// because they could reach another file, and through a link of that name leave the tree.
+/// </remarks>
 internal sealed class RootedTree(string root)
 {
     private const int MaxLinks = 40;
@@ -16,13 +22,14 @@ internal sealed class RootedTree(string root)
         while (open.TryPop(out var part))
         {
             var next = part != ".." ? Path.Join(current, part) : current == root ? root : Path.GetDirectoryName(current)!;
-            if (part == ".." || (open.Count == 0 && !followLast) || new FileInfo(next).LinkTarget is not { } target)
+            if (part == ".." || (open.Count == 0 && !followLast) || RawFiles.Inspect(next) is not { IsLink: true })
             {
                 current = next;
                 continue;
             }
             if (++links > MaxLinks)
                 throw new InvalidDataException($"The symbolic links in '{path}' form a loop.");
+            var target = RawFiles.ReadLink(next);
             current = target[0] == '/' ? root : current;
             foreach (var inner in Enumerable.Reverse(PartsOf(target)))
                 open.Push(inner);
@@ -32,14 +39,19 @@ internal sealed class RootedTree(string root)
 
     public static string[] PartsOf(string path) => [.. path.Split('/').Where(part => part is not ("" or "."))];
 
-    public static bool IsDirectory(string resolved) => new DirectoryInfo(resolved) is { Exists: true, LinkTarget: null };
+    public static bool IsDirectory(string resolved) => RawFiles.Inspect(resolved) is { IsDirectory: true };
 
     /// <summary>Removes whatever is there, and follows no link.</summary>
     public static void Remove(string resolved)
     {
-        if (IsDirectory(resolved))
-            Directory.Delete(resolved, recursive: true);
-        else if (Directory.Exists(Path.GetDirectoryName(resolved)))
-            File.Delete(resolved);
+        if (RawFiles.Inspect(resolved) is not { } found)
+            return;
+        if (found.IsDirectory)
+            Trash.Delete(resolved);
+        else
+            RawFiles.Delete(resolved);
     }
+
+    /// <summary>Removes all that is in a directory.</summary>
+    public static void Empty(string resolved) => RawFiles.List(resolved).ForEach(name => Remove(Path.Join(resolved, name)));
 }

@@ -51,10 +51,9 @@ internal sealed class UnpackedImage
     /// <remarks>With a <c>user</c> line, that user is always the owner.</remarks>
     public (uint User, uint Group, UnixFileMode Mode) AccessAt(string path) => Read(tree =>
     {
-        var place = tree.Resolve(path);
-        if (!Directory.Exists(place) || Libc.OwnersOf(place) is not { User: > 0 } owners)
+        if (RawFiles.Inspect(tree.Resolve(path)) is not { IsDirectory: true, User: > 0 } place)
             return (User.User, User.Group, Modes.Listable);
-        return _isUserListed ? (User.User, User.Group, File.GetUnixFileMode(place)) : (owners.User, owners.Group, File.GetUnixFileMode(place));
+        return _isUserListed ? (User.User, User.Group, place.Mode) : (place.User, place.Group, place.Mode);
     });
 
     /// <summary>Lets <paramref name="read"/> see the merged files. They may be mounted only for that call.</summary>
@@ -62,6 +61,12 @@ internal sealed class UnpackedImage
         ? read(new(Path.Join(Source, only)))
         : OverlayMount.With(Trees.Select(tree => Path.Join(Source, tree)), changes: null, _root, () => read(new(_root)));
 
-    private static string[] ReadTable(RootedTree tree, string path) =>
-        new FileInfo(tree.Resolve(path)) is { Exists: true, Length: <= MaxTableBytes } file ? File.ReadAllLines(file.FullName) : [];
+    private static string[] ReadTable(RootedTree tree, string path)
+    {
+        var place = tree.Resolve(path);
+        if (RawFiles.Inspect(place) is not { IsRegular: true, SizeBytes: <= MaxTableBytes })
+            return [];
+        using var reader = new StreamReader(RawFiles.OpenRead(place));
+        return reader.ReadToEnd().Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
+    }
 }

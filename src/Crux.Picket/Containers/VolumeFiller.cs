@@ -11,32 +11,39 @@ internal static class VolumeFiller
     public static void Fill(RootedTree image, string place, string target, uint firstUser)
     {
         var source = image.Resolve(place);
-        if (!RootedTree.IsDirectory(source) || !Directory.EnumerateFileSystemEntries(source).Any())
+        if (!RootedTree.IsDirectory(source) || RawFiles.List(source).Count == 0)
             return;
-        CopyEntries(new DirectoryInfo(source), target, firstUser);
+        CopyEntries(source, target, firstUser);
         Libc.Flush(target, wholeFileSystem: true);
     }
 
-    private static void CopyEntries(DirectoryInfo source, string target, uint firstUser)
+    private static void CopyEntries(string source, string target, uint firstUser)
     {
-        foreach (var entry in source.EnumerateFileSystemInfos())
+        foreach (var name in RawFiles.List(source))
+            Copy(Path.Join(source, name), Path.Join(target, name), firstUser);
+    }
+
+    // An unpacked image has no pipes and no devices.
+    private static void Copy(string original, string copy, uint firstUser)
+    {
+        var status = RawFiles.Inspect(original) ?? throw new IOException($"{original} has vanished from the image.");
+        if (status.IsLink)
         {
-            var copy = Path.Join(target, entry.Name);
-            if (entry.LinkTarget is { } link)
-            {
-                File.CreateSymbolicLink(copy, link);
-                Libc.GiveTo(copy, firstUser, firstUser);
-                continue;
-            }
-            // An unpacked image has no pipes and no devices.
-            if (entry is DirectoryInfo inner)
-                CopyEntries(inner, Directory.CreateDirectory(copy).FullName, firstUser);
-            else
-                File.Copy(entry.FullName, copy);
-            var (user, group) = Libc.OwnersOf(entry.FullName);
-            Libc.GiveTo(copy, firstUser + user, firstUser + group);
-            File.SetUnixFileMode(copy, entry.UnixFileMode);
-            File.SetLastWriteTimeUtc(copy, entry.LastWriteTimeUtc);
+            RawFiles.CreateLink(copy, RawFiles.ReadLink(original));
         }
+        else if (status.IsDirectory)
+        {
+            RawFiles.CreateDirectory(copy);
+            CopyEntries(original, copy, firstUser);
+        }
+        else
+        {
+            using var content = RawFiles.OpenRead(original);
+            using var file = RawFiles.CreateFile(copy);
+            content.CopyTo(file);
+        }
+        Libc.GiveTo(copy, firstUser + status.User, firstUser + status.Group);
+        if (!status.IsLink)
+            RawFiles.SetMode(copy, status.Mode, status.Modified);
     }
 }

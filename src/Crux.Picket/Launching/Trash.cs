@@ -16,7 +16,7 @@ internal sealed class Trash(string root)
     /// <exception cref="IOException">Something is left. The rest is deleted.</exception>
     public static void Delete(string tree)
     {
-        if (!Directory.Exists(tree))
+        if (RawFiles.Inspect(tree) is not ({ IsDirectory: true } or { IsLink: true }))
             return;
         var (isRoot, firstError) = (Libc.EffectiveUser() == 0, 0);
         TreeWalk.Run(tree, RemoveUnlessFilled, leave: (directory, name) => Note(DirectoryEntries.Remove(directory, name)));

@@ -1,4 +1,3 @@
-using System.Text;
 using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Picket.Linux;
@@ -16,7 +15,7 @@ internal static class TreeWalk
     {
         tree = Path.TrimEndingDirectorySeparator(Path.GetFullPath(tree));
         var levels = new Stack<Level>();
-        levels.Push(new(Libc.Open(Path.GetDirectoryName(tree) ?? tree, Libc.PathOnly), [Encoding.UTF8.GetBytes(Path.GetFileName(tree) + '\0')]));
+        levels.Push(new(Libc.Open(Path.GetDirectoryName(tree) ?? tree, Libc.PathOnly), [RawPath.Encode(Path.GetFileName(tree))]));
         try
         {
             while (levels.Count > 1 || levels.Peek().Names.Count > 0)

@@ -38,6 +38,8 @@ public sealed class FilesCommandTests
         Assert.Equal(ExitCode.Ok, (await Transcript.OfAsync(["files", "get", sum, "--out", target, "--timeout", "1m", .. remote])).Code);
         Assert.True(content.AsSpan().SequenceEqual(File.ReadAllBytes(target)));
 
+        // This is what the program gets for a name that is not UTF-8.
+        Assert.Contains("Argument 5 is not valid UTF-8", (await LocalAsync("files", "get", sum, "--out", $"{target}\uFFFD")).Error, StringComparison.Ordinal);
         Assert.Contains("Name a regular file", (await LocalAsync("files", "get", sum, "--out", flock.Folder)).Error, StringComparison.Ordinal);
         Assert.Contains("is a directory", (await LocalAsync("files", "put", flock.Folder)).Error, StringComparison.Ordinal);
         Assert.Contains("There is no file", (await LocalAsync("files", "put", source + "x")).Error, StringComparison.Ordinal);

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Crux.Cli.Tests.Placement;
 
 public sealed class KhanCommandTests : IDisposable
@@ -33,6 +35,27 @@ public sealed class KhanCommandTests : IDisposable
 
         File.WriteAllText(path, "run   ?");
         Assert.Equal((1, "run   ?"), ((await Transcript.OfAsync("khan", "fmt", path)).Code, File.ReadAllText(path)));
+    }
+
+    [Theory]
+    [InlineData("touch $odd")]
+    [InlineData("ln -s $odd link")]
+    public async Task A_folder_with_a_name_or_a_target_that_is_not_UTF8_is_refused(string script)
+    {
+        File.WriteAllText(_folder.At("shop.khan"), "run web1 { files \"conf\" from \"conf\" }");
+        await ShellAsync($"mkdir conf; cd conf; odd=$(printf 'caf\\351'); {script}");
+
+        var check = await Transcript.OfAsync("khan", "check", _folder.At("shop.khan"));
+        await ShellAsync("rm -r conf");
+
+        Assert.Equal(1, check.Code);
+        Assert.Contains("not valid UTF-8", check.Error);
+
+        async Task ShellAsync(string commands)
+        {
+            using var shell = Process.Start("sh", ["-ec", $"cd {_folder.At("")}; {commands}"]);
+            await shell.WaitForExitAsync(TestContext.Current.CancellationToken);
+        }
     }
 
     [Theory]
