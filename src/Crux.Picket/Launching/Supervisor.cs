@@ -16,6 +16,7 @@ internal sealed class Supervisor : IDisposable
     public Supervisor(LauncherSite site)
     {
         _site = site;
+        site.Volumes.Recover();
         Table = new InstanceTable(site, Changed);
         Leases = new LeaseGuard(() => Table.All);
         Leftovers = new LeftoverDriver(site, Table);

@@ -34,9 +34,7 @@ internal static class VolumeChanges
                     break;
                 case VolumeChangeKind.Replace:
                     DemandUnused(owner, table);
-                    if (volumes.Incoming.IsComplete(owner, id) && Directory.Exists(volumes.FolderOf(owner)))
-                        volumes.Seal(owner, id);
-                    volumes.Activate(owner, id);
+                    volumes.Activate(owner, id, replacesUnsealed: true);
                     break;
                 case VolumeChangeKind.Discard:
                     volumes.Incoming.Discard(owner, id);

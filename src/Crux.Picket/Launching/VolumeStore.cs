@@ -11,6 +11,9 @@ internal sealed class VolumeStore(string root)
     /// <summary>Followed by the seal's id. The file is empty, so that a full disk can take it.</summary>
     private const string SealFile = ".sealed-v1-";
 
+    /// <summary>Ends the name of an owner's folder while a copy takes its place.</summary>
+    private const string Replaced = "@replaced-v1";
+
     private readonly Lock _gate = new();
     private readonly HashSet<VolumeId> _unconfirmed = [];
     private readonly Dictionary<string, long> _sizes = [];
@@ -140,21 +143,42 @@ internal sealed class VolumeStore(string root)
             RemoveAll(owner);
     }
 
+    /// <summary>Makes a copy the owner's volumes. After a crash at any point and <see cref="Recover"/>, they are the old or the new ones.</summary>
+    /// <param name="replacesUnsealed">The caller has made sure that no instance has the present volumes.</param>
     /// <exception cref="InstanceRefusedException">The copy is not complete, or volumes without a seal are in its way.</exception>
-    public void Activate(string owner, ulong id)
+    public void Activate(string owner, ulong id, bool replacesUnsealed = false)
     {
         if (!Incoming.Has(owner, id))
             return;
         if (!Incoming.IsComplete(owner, id))
             throw new InstanceRefusedException($"The incoming copy of {owner} is not complete.");
-        if (Directory.Exists(FolderOf(owner)) && SealOf(owner) == 0 && ListOf(owner).Any())
+        if (!replacesUnsealed && Directory.Exists(FolderOf(owner)) && SealOf(owner) == 0 && ListOf(owner).Any())
             throw new InstanceRefusedException($"This node has other volumes of {owner}. Delete them with 'crux volume rm'.");
+
         lock (_gate)
         {
-            RemoveAll(owner);
-            Incoming.MoveTo(owner, id, FolderOf(owner));
-            Refresh();
+            EndExchange(owner);
+            try
+            {
+                // Not into the trash, which is emptied at any time. Not every file system can exchange two names in one call.
+                if (Directory.Exists(FolderOf(owner)))
+                    Directory.Move(FolderOf(owner), FolderOf(owner) + Replaced);
+                Incoming.MoveTo(owner, id, FolderOf(owner));
+                ForgetSizes(owner);
+            }
+            finally
+            {
+                EndExchange(owner);
+                Refresh();
+            }
         }
+    }
+
+    /// <summary>Ends each <see cref="Activate"/> that a crash has cut short. Call it before any volume is listed or used.</summary>
+    public void Recover()
+    {
+        foreach (var folder in Directory.GetDirectories(root, $"*{Replaced}"))
+            EndExchange(Path.GetFileName(folder)[..^Replaced.Length]);
     }
 
     public void NoteSize(string id, long bytes)
@@ -178,15 +202,35 @@ internal sealed class VolumeStore(string root)
 
     private string[] SealFilesOf(string owner) => Directory.Exists(FolderOf(owner)) ? Directory.GetFiles(FolderOf(owner), $"{SealFile}*") : [];
 
+    // The old volumes go only if the new ones are in their place, and on disk.
+    private void EndExchange(string owner)
+    {
+        var old = FolderOf(owner) + Replaced;
+        if (!Directory.Exists(old))
+            return;
+
+        Libc.Flush(root);
+        if (DurableFile.IsThere(FolderOf(owner)))
+            Trash.Add(old);
+        else
+            Directory.Move(old, FolderOf(owner));
+        Libc.Flush(root);
+    }
+
     private void RemoveAll(string owner)
     {
         lock (_gate)
         {
             Trash.Add(FolderOf(owner));
-            foreach (var id in _sizes.Keys.Where(id => id.StartsWith($"{owner}.", StringComparison.Ordinal)).ToList())
-                _sizes.Remove(id);
+            ForgetSizes(owner);
         }
         Libc.Flush(root);
+    }
+
+    private void ForgetSizes(string owner)
+    {
+        foreach (var id in _sizes.Keys.Where(id => id.StartsWith($"{owner}.", StringComparison.Ordinal)).ToList())
+            _sizes.Remove(id);
     }
 
     private IEnumerable<VolumeStatus> ListOf(string owner)
