@@ -6,6 +6,7 @@ namespace Crux.Picket.Disks;
 internal static class TreeSizes
 {
     /// <summary>The bytes of each path that is on the file system of <paramref name="disk"/>. It blocks until all files are counted.</summary>
+    /// <remarks>A path that could not be counted is left out.</remarks>
     /// <param name="paths">A tree that lies within a later one is not counted there again.</param>
     public static Dictionary<string, long> Of(IEnumerable<string> paths, string disk)
     {
@@ -13,11 +14,14 @@ internal static class TreeSizes
         var sizes = new Dictionary<string, long>();
         HashSet<(ulong, ulong)> counted = [];
         foreach (var path in paths.Distinct().Where(path => Libc.DeviceOf(path) == device))
-            sizes[path] = Measure(path, counted);
+        {
+            if (Measure(path, counted) is { } bytes)
+                sizes[path] = bytes;
+        }
         return sizes;
     }
 
-    private static long Measure(string tree, HashSet<(ulong, ulong)> counted)
+    private static long? Measure(string tree, HashSet<(ulong, ulong)> counted)
     {
         var bytes = 0L;
         ulong? device = null;
@@ -38,8 +42,9 @@ internal static class TreeSizes
         }
         catch (IOException)
         {
-            // Files come and go while they are counted.
+            // As when a deep folder is moved meanwhile. A part of the size must not pass for all of it.
+            return null;
         }
-        return bytes;
+        return device is null ? null : bytes;
     }
 }

@@ -44,7 +44,10 @@ internal sealed class VolumeMeter(LauncherSite site, Action changed)
         if (volumes.Count == 0)
             return;
         _dueMs = isDue ? began + PeriodMs : _dueMs;
-        var sizes = TreeSizes.Of(volumes.Select(volume => volume.Path), LauncherSite.VolumesIn(site.Folder));
+        // One by one, because each may be on a disk of its own.
+        var measured = volumes.SelectMany(volume => TreeSizes.Of([volume.Path], volume.Path));
+        // A report with the size 0 equals one without a size, so it would not be sent.
+        var sizes = measured.ToDictionary(it => it.Key, it => Math.Max(1, it.Value));
         _dueMs = Math.Max(_dueMs, began + ((Libc.BootMs - began) * CountShare));
         var news = volumes.FindAll(it =>
             sizes.TryGetValue(it.Path, out var bytes) && (!it.HasBytes || Math.Abs(bytes - it.Bytes) > Tolerance * it.Bytes));

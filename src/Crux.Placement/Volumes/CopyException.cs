@@ -4,4 +4,7 @@ namespace Crux.Placement.Volumes;
 internal sealed class CopyException(string message, bool willRecur) : Exception(message)
 {
     public bool WillRecur => willRecur;
+
+    public static CopyException ForStall(ProgressWatch watch) =>
+        new($"Copying made no progress for {watch.Limit.TotalSeconds:0} s. Check the disks of both nodes.", willRecur: false);
 }

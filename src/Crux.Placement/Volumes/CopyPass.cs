@@ -11,17 +11,31 @@ namespace Crux.Placement.Volumes;
 /// Brings an incoming copy up to date once. The old node lists its files, this one marks those that may differ, and rsync copies.
 /// </summary>
 /// <param name="received">Gets the size of each piece that arrives.</param>
-internal sealed class CopyPass(MoveDuty duty, VolumeAccess access, MovePeers.MovePeersClient peer, FileLedger ledger, Action<int> received)
+/// <param name="watch">Ends the pass when no program and no node has sent anything for its limit.</param>
+internal sealed class CopyPass(
+    MoveDuty duty, VolumeAccess access, MovePeers.MovePeersClient peer, FileLedger ledger, Action<int> received, ProgressWatch watch)
 {
     /// <summary>The exit codes of rsync for files that have changed or vanished under it.</summary>
     private const int Partial = 23, Vanished = 24;
 
     private const int MaxLineBytes = 8 << 10, MaxReasonLength = 300;
 
-    /// <exception cref="CopyException">A program has failed, or the last pass has left a difference.</exception>
+    /// <exception cref="CopyException">A program has failed or stalled, or the last pass has left a difference.</exception>
     /// <exception cref="RpcException">The old node refuses, or can't be reached.</exception>
     /// <exception cref="InstanceRefusedException">The same for this node's launcher.</exception>
-    public async Task RunAsync(bool isLast, CancellationToken cancellationToken)
+    public async Task RunAsync(bool isLast)
+    {
+        try
+        {
+            await CopyAsync(isLast, watch.Token);
+        }
+        catch (Exception) when (watch.HasStalled)
+        {
+            throw CopyException.ForStall(watch);
+        }
+    }
+
+    private async Task CopyAsync(bool isLast, CancellationToken cancellationToken)
     {
         var hasOwners = await ListAsync(isLast, cancellationToken) && access.HasOwners;
         await MarkAsync(cancellationToken);
@@ -75,6 +89,7 @@ internal sealed class CopyPass(MoveDuty duty, VolumeAccess access, MovePeers.Mov
         using var call = peer.ListFiles(RequestOf(isLast), cancellationToken: cancellationToken);
         await foreach (var part in call.ResponseStream.ReadAllAsync(cancellationToken))
         {
+            watch.Note();
             entries.Add(part.Data.Span);
             hasOwners = part.HasOwners;
         }
@@ -97,6 +112,7 @@ internal sealed class CopyPass(MoveDuty duty, VolumeAccess access, MovePeers.Mov
         var buffer = new byte[64 << 10];
         while (!isListed && await CopyStreams.ReadAsync(process, buffer, cancellationToken) is > 0 and var count)
         {
+            watch.Note();
             paths.Add(buffer.AsSpan(0, count));
             await CopyStreams.TryWriteAsync(process, changed.WrittenMemory, cancellationToken);
             changed.ResetWrittenCount();
@@ -141,7 +157,7 @@ internal sealed class CopyPass(MoveDuty duty, VolumeAccess access, MovePeers.Mov
 
         async Task SendAsync(CancellationToken token)
         {
-            await CopyStreams.SendAsync(client, call.RequestStream, token);
+            await CopyStreams.SendAsync(client, call.RequestStream, watch.Note, token);
             await call.RequestStream.CompleteAsync();
         }
 
@@ -149,6 +165,7 @@ internal sealed class CopyPass(MoveDuty duty, VolumeAccess access, MovePeers.Mov
         {
             await foreach (var part in call.ResponseStream.ReadAllAsync(token))
             {
+                watch.Note();
                 end = part.End;
                 received(part.Data.Length);
                 if (!part.Data.IsEmpty && !await CopyStreams.TryWriteAsync(client, part.Data.Memory, token))

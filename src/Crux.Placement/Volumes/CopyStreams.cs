@@ -11,11 +11,14 @@ internal static class CopyStreams
     private const int ChunkBytes = 64 << 10;
 
     /// <summary>Until the program's output ends.</summary>
-    public static async Task SendAsync(VolumeProcess from, IAsyncStreamWriter<CopyPart> to, CancellationToken cancellationToken)
+    public static async Task SendAsync(VolumeProcess from, IAsyncStreamWriter<CopyPart> to, Action sent, CancellationToken cancellationToken)
     {
         var buffer = new byte[ChunkBytes];
         while (await ReadAsync(from, buffer, cancellationToken) is > 0 and var count)
+        {
             await to.WriteAsync(new CopyPart { Data = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, count)) }, cancellationToken);
+            sent();
+        }
     }
 
     /// <summary>0 at the end of the output.</summary>

@@ -23,6 +23,8 @@ internal sealed class MovePeersService(MoveDriver driver, NodeContext node) : Mo
             while (request.IsLast && !await driver.Access!.TrySealAsync(duty.Owner, duty.Id, token))
             {
                 await Task.Delay(LookPeriod, node.Clock.Time, token);
+                // The stop has a deadline of its own, so the caller must not take it for a stall.
+                await responseStream.WriteAsync(new CopyPart(), token);
                 duty = await FindDutyAsync(request, context);
             }
             await using var process = await driver.Access!.StartAsync(CopyCommands.List(duty, request.IsLast), token);
@@ -69,7 +71,7 @@ internal sealed class MovePeersService(MoveDriver driver, NodeContext node) : Mo
 
     private async Task AnswerAsync(VolumeProcess process, IServerStreamWriter<CopyPart> replies, CancellationToken cancellationToken)
     {
-        await CopyStreams.SendAsync(process, replies, cancellationToken);
+        await CopyStreams.SendAsync(process, replies, () => { }, cancellationToken);
         var end = await process.WaitAsync(cancellationToken);
         await replies.WriteAsync(new CopyPart { End = end, HasOwners = driver.Access!.HasOwners }, cancellationToken);
     }

@@ -23,6 +23,12 @@ internal sealed class VolumeReceiver(MoveDuty duty, VolumeAccess access, Semapho
     private static readonly TimeSpan ShortPass = TimeSpan.FromSeconds(1), RefreshPeriod = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2), ReportPeriod = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>
+    /// How long a step may make no progress: in the last pass, while the instance is down, and otherwise.
+    /// Both are below the 5 minutes after which a waiting rsync sends a sign of life, which is why it never gives up by itself.
+    /// </summary>
+    private static readonly TimeSpan LastStallLimit = TimeSpan.FromMinutes(2), StallLimit = TimeSpan.FromMinutes(4);
+
     private readonly Wakeup _wakeup = new(node.Clock.Time);
     private FileLedger _ledger = new();
     private volatile MoveProgress _progress = new() { Owner = duty.Owner, Id = duty.Id };
@@ -126,12 +132,23 @@ internal sealed class VolumeReceiver(MoveDuty duty, VolumeAccess access, Semapho
             await node.Orders.MeetEverybodyAsync(cancellationToken);
         var separate = node.Peers.OpenSeparate(node.View.Current.Find(id) ?? throw new IOException("The old node is not in the flock now."));
         using var connection = separate.Connection;
-        var pass = new CopyPass(duty, access, new MovePeers.MovePeersClient(separate.Invoker), _ledger, Count);
-        await pass.RunAsync(isLast, cancellationToken);
+        using var watch = new ProgressWatch(isLast ? LastStallLimit : StallLimit, node.Clock.Time, cancellationToken);
+        await new CopyPass(duty, access, new MovePeers.MovePeersClient(separate.Invoker), _ledger, Count, watch).RunAsync(isLast);
     }
 
-    private Task ChangeAsync(VolumeChangeKind kind, CancellationToken cancellationToken) => access.ChangeAsync(
-        new VolumeChange { Kind = kind, Owner = duty.Owner, Id = duty.Id, Names = { duty.Volumes }, Bytes = duty.Bytes }, cancellationToken);
+    private async Task ChangeAsync(VolumeChangeKind kind, CancellationToken cancellationToken)
+    {
+        using var watch = new ProgressWatch(StallLimit, node.Clock.Time, cancellationToken);
+        try
+        {
+            var change = new VolumeChange { Kind = kind, Owner = duty.Owner, Id = duty.Id, Names = { duty.Volumes }, Bytes = duty.Bytes };
+            await access.ChangeAsync(change, watch.Token);
+        }
+        catch (Exception) when (watch.HasStalled)
+        {
+            throw CopyException.ForStall(watch);
+        }
+    }
 
     private void Count(int bytes)
     {

@@ -85,6 +85,9 @@ internal sealed class MovePhases(string name, int index, Situation situation, Pl
         if (!moves.IsUsableOn(From, index) || copies.Count != bindings.Count
             || bindings.Exists(it => !it.Binding.Created || situation.Intent.IsRestored($"{IntentKeys.Volumes}{moves.OwnerOf(index)}.{it.Name}")))
             return Wait($"{_move.From} to report its volumes");
+        // Without the size, the copy could fill the new node's disk.
+        if (copies.Exists(copy => !copy.HasBytes))
+            return Wait($"{_move.From} to measure its volumes");
 
         var next = new VolumeMove(_move) { Phase = MovePhase.Copying, Bytes = copies.Sum(copy => copy.Bytes) };
         if (Choice.Choose(next, out var problem) is not { } target)

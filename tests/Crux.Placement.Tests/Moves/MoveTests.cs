@@ -26,6 +26,20 @@ public sealed class MoveTests
     }
 
     [Fact]
+    public void A_move_waits_until_the_size_of_its_volumes_is_known()
+    {
+        var world = new MovingFlock();
+        world.Nodes[0].Disk.IsMeasured = false;
+        world.Flock.Run(2);
+        world.Request("n3");
+        world.Flock.Run(30);
+        Assert.Equal(MovePhase.Requested, world.MoveOf()!.Phase);
+
+        world.Nodes[0].Disk.IsMeasured = true;
+        Assert.Equal("Done", world.Finish());
+    }
+
+    [Fact]
     public void An_instance_that_never_serves_on_the_new_node_keeps_its_old_copy_and_can_move_back()
     {
         var world = new MovingFlock();

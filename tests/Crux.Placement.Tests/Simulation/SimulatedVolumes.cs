@@ -30,7 +30,14 @@ internal sealed class SimulatedVolumes(SimulatedNode node)
         _stages.Clear();
     }
 
-    public VolumeStatus Describe(string id) => new() { Id = id, Seal = Seals.GetValueOrDefault(id[..id.LastIndexOf('.')]) };
+    /// <summary>Whether the node knows the sizes of its volumes.</summary>
+    public bool IsMeasured { get; set; } = true;
+
+    public VolumeStatus Describe(string id)
+    {
+        var status = new VolumeStatus { Id = id, Seal = Seals.GetValueOrDefault(id[..id.LastIndexOf('.')]) };
+        return IsMeasured ? new(status) { Bytes = 1 } : status;
+    }
 
     public MoveReport Report() => new()
     {

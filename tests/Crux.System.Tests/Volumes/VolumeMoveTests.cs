@@ -22,6 +22,7 @@ public sealed class VolumeMoveTests
         mkdir -p tree/empty tree/closed; cd tree
         echo a >plain; echo b >closed/inner; ln plain hard; ln -s plain soft; ln -s /nowhere dangling; mkfifo pipe
         echo c >"$(printf 'odd \303\251\nname')"; truncate -s 1G sparse; echo end >>sparse
+        echo d >"$(printf 'odd\351')"; ln -s "$(printf 'caf\351')" "$(printf 'link\351')"
         python3 -c 'import os; os.setxattr("plain", "user.colour", b"blue")'
         chown -hR $owner:$owner .; chown $((owner + 70)):$((owner + 71)) plain; chown -h $((owner + 5)) soft
         chmod 4750 plain; chmod 0 closed; chmod 1777 empty; touch -h -d '2001-02-03 04:05:06.789' plain soft empty
@@ -78,6 +79,28 @@ public sealed class VolumeMoveTests
 
         await shell.RunAsync($"cat /dev/zero >>{incoming}/filler || true");
         Assert.Contains("0 MiB free", await flock.CruxAsync(1, "volume", "move", BusyDatabase.Volume, "--to", target.Name, "--wait"));
+    }
+
+    [Fact]
+    [Trait("Length", "Long")]
+    public async Task A_move_is_undone_when_rsync_hangs_in_the_last_pass()
+    {
+        await using var flock = await StartAsync();
+        var database = new BusyDatabase(flock);
+        await database.StartAsync();
+        var source = await database.CheckAsync();
+        var target = flock.Nodes.First(node => node != source);
+        var shell = new OperatorShell(flock, source, flock.Flock.Lab.Directory.FullName);
+        // On this node alone, and only once the instance has stopped.
+        flock.Write("rsync", "#!/bin/sh\n[ -e data/cluster/postmaster.pid ] || exec sleep 7402\nexec /usr/bin/rsync \"$@\"\n");
+        await shell.RunAsync("mount -t tmpfs -o mode=755 programs /usr/local/bin; install rsync /usr/local/bin");
+        await flock.CruxAsync("volume", "move", BusyDatabase.Volume, "--to", target.Name);
+        await flock.WhenRunningAsync("sleep 7402", 1);
+
+        var undone = shell.Start("until crux volume ls --json | grep 'no progress'; do sleep 1; done");
+        Assert.Equal(0, await undone.WaitForExitAsync(3 * RunningFlock.Limit, Cancel));
+        Assert.Equal(source, await database.CheckAsync());
+        await flock.WhenRunningAsync("sleep 7402", 0);
     }
 
     private static async Task<RunningFlock> StartAsync()
