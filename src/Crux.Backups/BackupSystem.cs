@@ -39,7 +39,8 @@ public sealed class BackupSystem : INodeSystem, IDisposable
 
         var manifests = node.Get<ManifestSystem>();
         var runs = manifests.RunsApplication;
-        manifests.RunsApplication = (host, app) => app == BackupKeys.App ? _targets.IsAllowed(host) : runs(host, app);
+        // Only the leader serves secrets, so the bucket's keys never leave it.
+        manifests.RunsApplication = (host, app) => app == BackupKeys.App ? host == node.Facts.Id : runs(host, app);
     }
 
     /// <inheritdoc/>
@@ -52,7 +53,7 @@ public sealed class BackupSystem : INodeSystem, IDisposable
         {
             var call = new Grpc.Core.CallOptions(deadline: DateTime.UtcNow + StatusLimit, cancellationToken: cancellationToken);
             var troubles = (await JobCalls.ToLeader(_node).GetStateAsync(new() { AtOnce = true }, call)).Troubles;
-            List<Finding> findings = [.. troubles.Take(MaxFindings).Select(it => new Finding(it.Code, true, it.Text, it.Advice))];
+            List<Finding> findings = [.. troubles.Take(MaxFindings).Select(it => new Finding(it.Code, !it.IsHint, it.Text, it.Advice))];
             if (troubles.Count > MaxFindings)
                 findings.Add(new("backup-more", true, "Backups have further troubles.", "See 'crux backup status'."));
             return findings;

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Crux.Backups.Repository;
+using Crux.Backups.Rules;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
 using Crux.Store;
@@ -9,7 +10,7 @@ using Google.Protobuf;
 
 namespace Crux.Backups;
 
-/// <summary>The target in group info. Each node checks the root key's signature, so no member can send the data elsewhere.</summary>
+/// <summary>The target in group info. It counts only with the root key's signature, so no member can send the data elsewhere.</summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class TargetStore(NodeContext node)
 {
@@ -17,7 +18,6 @@ internal sealed class TargetStore(NodeContext node)
 
     private readonly IGroupInfo _info = node.Get<IGroupInfo>();
     private readonly SystemSecrets _secrets = new(node, BackupKeys.App);
-    private readonly List<NodeId> _allowed = [];
 
     /// <summary>Null if it is of another version, or damaged.</summary>
     public static TargetRecord? Read(InfoEntry? entry) =>
@@ -31,34 +31,37 @@ internal sealed class TargetStore(NodeContext node)
             ? Messages.TryParse(Target.Parser, signed.Body)
             : null;
 
-    /// <summary>On the leader: whether a node gets the bucket's keys and the repository's password.</summary>
-    public bool IsAllowed(NodeId id)
+    /// <summary>The uuid of this flock, as in <see cref="Snapshot.Flock"/>.</summary>
+    public async Task<string> GetFlockAsync(CancellationToken cancellationToken) =>
+        $"{(await node.Orders.GetAuthorityAsync(cancellationToken)).Lineage}";
+
+    /// <summary>Fails unless the root key has set a target.</summary>
+    public async Task DemandAsync(CancellationToken cancellationToken)
     {
-        lock (_allowed)
-            return id == node.Facts.Id || _allowed.Contains(id);
+        if (Check((await ReadAsync(cancellationToken)).Document) is null)
+            throw new BackupException(NoTarget);
     }
 
-    /// <summary>On the leader: lets a node have them for the time of a job.</summary>
-    public async Task WhileAllowedAsync(NodeId id, Func<Task> job)
+    /// <summary>Only on the leader, because no other node gets the secrets.</summary>
+    public async Task<Restic> OpenForReadingAsync(CancellationToken cancellationToken) =>
+        await OpenAsync(await ReadAsync(cancellationToken), cancellationToken);
+
+    /// <summary>Also fails unless this flock has claimed the target.</summary>
+    public async Task<Restic> OpenForWritingAsync(CancellationToken cancellationToken)
     {
-        lock (_allowed)
-            _allowed.Add(id);
-        try
-        {
-            await job();
-        }
-        finally
-        {
-            lock (_allowed)
-                _allowed.Remove(id);
-        }
+        var record = await ReadAsync(cancellationToken);
+        return ClaimRules.MayWrite(record, await GetFlockAsync(cancellationToken))
+            ? await OpenAsync(record, cancellationToken)
+            : throw new BackupException($"{ClaimRules.Unclaimed} {ClaimRules.Advice}");
     }
 
-    public async Task<Restic> OpenAsync(CancellationToken cancellationToken)
+    /// <summary>Lets this flock write to the target.</summary>
+    public async Task ClaimAsync(CancellationToken cancellationToken)
     {
-        var record = Read(await _info.GetAsync(BackupKeys.Target, cancellationToken)) ?? throw new BackupException(NoTarget);
-        var texts = await _secrets.ReadAsync([record.SecretsReference], cancellationToken);
-        return Open(new NewTarget { Document = record.Document, Secrets = texts[record.SecretsReference] });
+        var before = await _info.GetAsync(BackupKeys.Target, cancellationToken);
+        var record = Read(before) ?? throw new BackupException(NoTarget);
+        record.Writer = await GetFlockAsync(cancellationToken);
+        await CommitAsync(before, [new(BackupKeys.Target, record.ToByteArray())], cancellationToken);
     }
 
     public Restic Open(NewTarget wanted)
@@ -70,7 +73,8 @@ internal sealed class TargetStore(NodeContext node)
     }
 
     /// <param name="wanted">Null removes the target.</param>
-    public async Task ReplaceAsync(NewTarget? wanted, string doubt, CancellationToken cancellationToken)
+    /// <param name="writer">See <see cref="TargetRecord.Writer"/>.</param>
+    public async Task ReplaceAsync(NewTarget? wanted, string doubt, string writer, CancellationToken cancellationToken)
     {
         var before = await _info.GetAsync(BackupKeys.Target, cancellationToken);
         List<InfoWrite> writes = Read(before) is { } old ? [_secrets.Delete(old.SecretsReference)] : [];
@@ -78,10 +82,31 @@ internal sealed class TargetStore(NodeContext node)
         if (wanted is not null)
         {
             var (reference, write) = await _secrets.SealAsync(wanted.Secrets, cancellationToken);
-            record = new() { Version = BackupKeys.Version, Document = wanted.Document, SecretsReference = reference, Doubt = doubt };
+            record = new()
+            {
+                Version = BackupKeys.Version,
+                Document = wanted.Document,
+                SecretsReference = reference,
+                Doubt = doubt,
+                Writer = writer,
+            };
             writes.Add(write);
         }
         writes.Add(new(BackupKeys.Target, record?.ToByteArray()));
+        await CommitAsync(before, writes, cancellationToken);
+    }
+
+    private async Task<TargetRecord> ReadAsync(CancellationToken cancellationToken) =>
+        Read(await _info.GetAsync(BackupKeys.Target, cancellationToken)) ?? throw new BackupException(NoTarget);
+
+    private async Task<Restic> OpenAsync(TargetRecord record, CancellationToken cancellationToken)
+    {
+        var texts = await _secrets.ReadAsync([record.SecretsReference], cancellationToken);
+        return Open(new NewTarget { Document = record.Document, Secrets = texts[record.SecretsReference] });
+    }
+
+    private async Task CommitAsync(InfoEntry? before, List<InfoWrite> writes, CancellationToken cancellationToken)
+    {
         if (!(await _info.CommitAsync(new([new(BackupKeys.Target, before?.Revision ?? 0)], writes), cancellationToken)).Succeeded)
             throw new BackupException("The target has just been changed, so nothing was written. Try again.");
     }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Crux.Backups.Repository;
+using Crux.Backups.Rules;
 using Crux.Khan;
 
 namespace Crux.Backups.Tests;
@@ -74,6 +75,9 @@ public sealed class ParsingTests
                 var taken = new Snapshot { Id = $"{at:x8}data", Receipt = $"{at:x8}receipt", Subject = "db1.0", UnixMs = at, Flock = "f", Node = "n,1=" };
                 taken.Volumes.AddRange(["data", "logs"]);
                 taken.Bytes = random.NextInt64();
+                taken.IsManual = random.Next(2) == 0;
+                taken.HasRawLinks = random.Next(2) == 0;
+                taken.TreeHash = random.GetHexString(32 * random.Next(2));
                 var (hasData, hasReceipt) = (random.Next(3) > 0, random.Next(3) > 0);
                 if (hasData)
                     entries.Add(EntryOf(taken.Id, at, SnapshotList.DataCommand("db1.0", "f")));
@@ -111,6 +115,18 @@ public sealed class ParsingTests
     }
 
     [Theory]
+    [InlineData("", "0 4 * * * 14 00:00:05")]
+    [InlineData("snapshot freeze 2m", "0 4 * * * 14 00:02:00")]
+    [InlineData("snapshot every \"0 3 * * *\" keep 3", "0 3 * * * 3 00:01:00")]
+    [InlineData("snapshot never", " 0 00:01:00")]
+    public void A_volume_follows_the_schedule_of_the_target_with_a_short_freeze_unless_its_line_says_otherwise(string line, string expected)
+    {
+        var own = Assert.Single(Read($"volume data\n{line}").Services).Program.Snapshots;
+        var settings = SiteSubjects.Complete(own, new() { Schedule = "0 4 * * *", Zone = "UTC", Keep = 14 });
+        Assert.Equal(expected, $"{settings.Schedule?.Cron} {settings.Keep} {settings.FreezeLimit}");
+    }
+
+    [Theory]
     [InlineData("snapshot never", "no volume")]
     [InlineData("volume data\nsnapshot every \"0 3 * * *\"", "keep")]
     [InlineData("volume data\nsnapshot every \"0 3 * * *\" keep 0", "number of snapshots")]
@@ -128,7 +144,7 @@ public sealed class ParsingTests
         {
             var start = round % 2 == 0 ? "snapshot" : "snapshot every \"@daily\" keep";
             var list = Read($"volume data\n{start} {string.Join(' ', random.GetItems(words, random.Next(5)))}");
-            Assert.True(list.Errors.Count > 0 || list.Services[0].Program.Snapshots is { IsUnwanted: true } or { Keep: > 0, Schedule: not null });
+            Assert.True(list.Errors.Count > 0 || list.Services[0].Program.Snapshots is { Keep: 0, Schedule: null } or { Keep: > 0, Schedule: not null });
         }
     }
 

@@ -1,6 +1,8 @@
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
 using Crux.Khan.Model;
+using Crux.Store.Wire;
+using Google.Protobuf;
 
 namespace Crux.Backups.Tests;
 
@@ -37,12 +39,82 @@ public sealed class RuleTests
         Assert.False(ScheduleRules.ShouldStart(Nightly, new() { Newest = Taken(2), AttemptUnixMs = (3 * Hour) + 5 }, (3 * Hour) + 9));
 
     [Fact]
-    public void Volumes_without_a_backup_are_named_unless_they_need_none_and_a_schedule_without_a_target_is_a_trouble()
+    public void Without_a_target_data_is_named_unless_it_needs_no_backup_and_a_schedule_is_a_trouble()
     {
         Subject[] subjects = [new("a1.0", new()), new("b1.0", new() { IsUnwanted = true }), new("c1.0", Nightly)];
         var parts = subjects.Select(subject => StateRules.Describe(subject, null, 0)).ToList();
-        Assert.Equal("The volumes of a1.0 have no backup.", Assert.Single(StateRules.TroublesOf(parts, hasTarget: true, 0)).Text);
-        Assert.Equal("No snapshot is taken of c1.0.", Assert.Single(StateRules.TroublesOf(parts, hasTarget: false, 0)).Text);
+        Assert.Equal(
+            [("No snapshot is taken of c1.0.", false), ("The data of a1.0 has no backup.", true)],
+            StateRules.TroublesOf(parts, hasTarget: false, 0).Select(it => (it.Text, it.IsHint)));
+    }
+
+    [Fact]
+    public void An_instance_that_was_frozen_three_times_in_vain_is_left_alone_until_its_next_scheduled_time()
+    {
+        var record = new PartRecord { Problem = "The last pass did not end.", AttemptUnixMs = 4 * Hour, CostlyFailures = 3 };
+        Assert.False(ScheduleRules.ShouldStart(Nightly, record, 26 * Hour));
+        Assert.True(ScheduleRules.ShouldStart(Nightly, record, 27 * Hour));
+    }
+
+    [Fact]
+    public void Snapshots_by_hand_cost_no_other_its_place_and_stay()
+    {
+        Snapshot[] byHand = [.. Enumerable.Range(4, 3).Select(hour => new Snapshot(Taken(hour)) { IsManual = true })];
+        var list = new SnapshotList([Taken(1), Taken(2), Taken(3), .. byHand], []);
+        Assert.Empty(RetentionRules.Surplus(list, new() { Newest = byHand[^1] }, keep: 3));
+
+        list = list with { Complete = [.. list.Complete, Taken(7)] };
+        Assert.Equal([Taken(1)], RetentionRules.Surplus(list, new() { Newest = Taken(7) }, keep: 3));
+
+        // Nor does the leader's second attempt after a command has failed.
+        var failed = new PartRecord { Newest = Taken(3), Problem = "failed", AttemptUnixMs = 4 * Hour };
+        Assert.Equal(SnapshotCause.Extra, ScheduleRules.CauseOf(Nightly, failed, 5 * Hour));
+        Assert.Equal(SnapshotCause.Schedule, ScheduleRules.CauseOf(Nightly, failed, 27 * Hour));
+    }
+
+    [Fact]
+    public void Partial_snapshots_take_the_place_of_partial_ones_only()
+    {
+        Snapshot[] partial = [.. Enumerable.Range(3, 3).Select(hour => new Snapshot(Taken(hour)) { MissingFiles = 1 })];
+        var list = new SnapshotList([Taken(1), Taken(2), .. partial], []);
+        Assert.Equal([partial[0]], RetentionRules.Surplus(list, new() { Newest = partial[^1], Problem = "It lacks a path." }, keep: 2));
+    }
+
+    [Fact]
+    public void A_restore_prefers_the_snapshots_of_its_own_flock_to_newer_ones_of_a_trial()
+    {
+        Snapshot[] all = [new(Taken(1)) { Flock = "own" }, new(Taken(2)) { Flock = "own" }, new(Taken(3)) { Flock = "trial" }];
+        Assert.Equal(all[1], SnapshotList.NewestOf(all, "own"));
+        Assert.Equal(all[2], SnapshotList.NewestOf(all, "new"));
+    }
+
+    [Theory]
+    [InlineData("own", null, "own", true)]
+    [InlineData("own", null, "trial", false)]
+    [InlineData("", null, "trial", false)]
+    [InlineData("", "", "own", true)]
+    [InlineData("own", "own", "own", true)]
+    [InlineData("own", "removed", "own", false)]
+    [InlineData("own", "none", "trial", false)]
+    public void A_restored_target_is_claimed_only_by_the_flock_that_has_it_now(string then, string? now, string flock, bool mayWrite)
+    {
+        var backup = new Backup { Items = { ItemOf(then) } };
+        Item[]? present = now switch { null => null, "removed" => [], _ => [ItemOf(now)] };
+
+        Assert.Equal(!mayWrite, ClaimRules.Withdraw(backup, present, flock));
+        Assert.Equal(mayWrite, ClaimRules.MayWrite(TargetRecord.Parser.ParseFrom(backup.Items[0].Value), flock));
+
+        static Item ItemOf(string writer) => new() { Key = BackupKeys.Target, Value = new TargetRecord { Writer = writer }.ToByteString() };
+    }
+
+    [Fact]
+    public void Setting_a_target_claims_it_unless_another_flock_has_written_there_last()
+    {
+        var ofOther = new SnapshotList([new(Taken(1)) { Flock = "other" }], []);
+        Assert.Equal("own", ClaimRules.WriterOf(before: null, new([], []), "own"));
+        Assert.Equal("own", ClaimRules.WriterOf(new() { Writer = "own" }, ofOther, "own"));
+        Assert.NotEqual("own", ClaimRules.WriterOf(before: null, ofOther, "own"));
+        Assert.NotEqual("own", ClaimRules.WriterOf(new() { Writer = "other" }, new([], []), "own"));
     }
 
     [Fact]
@@ -67,8 +139,10 @@ public sealed class RuleTests
             var newest = record.Newest;
             var own = list.Complete.Where(it => (it.Subject, it.Flock, it.MissingFiles) == (newest.Subject, newest.Flock, 0)).ToList();
             Assert.All(surplus, it => Assert.True((it.Subject, it.Flock) == (newest.Subject, newest.Flock) && it.UnixMs < newest.UnixMs));
-            if (record.Problem.Length > 0 || !own.Contains(newest))
+            if (!list.Complete.Contains(newest) || (record.Problem.Length > 0 && own.Contains(newest)))
                 Assert.Empty(surplus);
+            else if (!own.Contains(newest))
+                Assert.Empty(surplus.Intersect(own.Where(it => it.UnixMs <= newest.UnixMs).TakeLast(keep == 0 ? all.Count : keep)));
             else
                 Assert.Equal(own.Where(it => it.UnixMs <= newest.UnixMs).SkipLast(keep == 0 ? all.Count : keep), surplus.Intersect(own));
         }

@@ -13,7 +13,7 @@ public sealed class StagingScriptTests : IDisposable
         "rm -rf A; ln -s ../b A; touch -h -d @5000 A", "chmod 750 A",
     ];
 
-    private static readonly string[] Paths = ["a", "b", "'c d'", "a/x", "b/x", "a/y", "b/y", "a/x/z", "b/x/z", "'new\nline'"];
+    private static readonly string[] Paths = ["a", "b", "'c d'", "a/x", "b/x", "a/y", "b/y", "a/x/z", "b/x/z", "'new\nline'", "$(printf 'caf\\351')"];
 
     // It waits until the clock of the file system has moved on.
     private const string Tick = """
@@ -64,7 +64,12 @@ public sealed class StagingScriptTests : IDisposable
         Assert.Equal($"{before}1\n2\n1\n0\n", await RunAsync("copy/data", "stat -c %.9Z same; cat same changed cut; stat -c %b holes"));
     }
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    // .NET can't delete a name that is not UTF-8.
+    public void Dispose()
+    {
+        using var removal = Process.Start("rm", ["-rf", _folder]);
+        removal.WaitForExit();
+    }
 
     private static async Task PassAsync(Process stage, bool isFrozen, string since)
     {

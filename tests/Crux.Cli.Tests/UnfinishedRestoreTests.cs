@@ -46,6 +46,8 @@ public sealed class UnfinishedRestoreTests
 
         public Task RunAsync(CancellationToken stopping) => Task.Delay(Timeout.InfiniteTimeSpan, stopping);
 
+        public override Task<BackupState> GetState(BackupQuery request, ServerCallContext context) => Task.FromResult(new BackupState());
+
         public override Task ListSnapshots(BackupQuery request, IServerStreamWriter<Snapshot> responseStream, ServerCallContext context) =>
             responseStream.WriteAsync(new Snapshot { Id = "1a2b3c4d", Subject = request.Subject }, context.CancellationToken);
 

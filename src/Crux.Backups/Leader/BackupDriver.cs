@@ -18,14 +18,16 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
     private readonly ProctorSystem _proctor = node.Get<ProctorSystem>();
-    private readonly PartStore _parts = new(node);
+    private readonly PartStore _parts = new(node, targets);
     private readonly JobGate _gate = new();
     private readonly StaleLocks _locks = new(node);
     private readonly Dictionary<string, (NodeId Node, long UnixMs)> _started = [];
     private readonly List<Task> _scheduled = [];
-    private volatile Tuple<TargetRecord?, Dictionary<string, PartRecord>>? _records;
+    private volatile Records? _records;
     private volatile CancellationTokenSource _term = new();
     private uint _steps;
+
+    public NodeJobs Nodes { get; } = new(node);
 
     private long NowMs => node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -62,17 +64,18 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
         if (query.AtOnce && Catalog is null)
             return new();
         await _proctor.GetDriverAsync(cancellationToken);
-        _records = (await _parts.ReadAsync(cancellationToken)).ToTuple();
+        await ReadRecordsAsync(cancellationToken);
         return FindState(query) ?? throw new BackupException("The leader has just changed. Try again.");
     }
 
     /// <summary>As of the last look at group info; null unless this node leads.</summary>
     public BackupState? FindState(BackupQuery query)
     {
-        if (Catalog is not { } catalog || _records is not var (record, parts))
+        if (Catalog is not { } catalog || _records is not var (record, parts, flock))
             return null;
         var target = record is null ? null : targets.Check(record.Document);
-        var state = new BackupState { NowUnixMs = NowMs, Target = target };
+        var state = new BackupState { NowUnixMs = NowMs, Target = target, Flock = flock };
+        state.IsUnclaimed = target is not null && !ClaimRules.MayWrite(record!, flock);
         var subjects = SiteSubjects.Of(catalog, target).FindAll(subject => Operations.BackupScopes.Matches(query, subject.Name));
         var listed = new List<PartState>();
         foreach (var subject in subjects)
@@ -84,7 +87,10 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
             if (subject.IsListed)
                 listed.Add(part);
         }
-        state.Troubles.AddRange(StateRules.TroublesOf(listed, target is not null, state.NowUnixMs));
+        if (state.IsUnclaimed)
+            state.Troubles.Add(StateRules.Trouble("backup-unclaimed", ClaimRules.Unclaimed, ClaimRules.Advice));
+        else
+            state.Troubles.AddRange(StateRules.TroublesOf(listed, target is not null, state.NowUnixMs));
         if (target is null || query.Horde.Length > 0)
             return state;
         state.VerifiedUnixMs = parts.GetValueOrDefault(BackupKeys.Verify)?.SuccessUnixMs ?? 0;
@@ -102,11 +108,12 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
         }
     }
 
-    public async Task<JobNews> RunAsync(BackupJob job, Action<JobNews> tell, CancellationToken cancellationToken)
+    /// <param name="cause">If it is a snapshot.</param>
+    public async Task<JobNews> RunAsync(BackupJob job, SnapshotCause cause, Action<JobNews> tell, CancellationToken cancellationToken)
     {
         await _proctor.GetDriverAsync(cancellationToken);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _term.Token);
-        var (token, repository) = (end.Token, new RepositoryJobs(node, targets, _parts, _locks, tell));
+        var (token, repository) = (end.Token, new RepositoryJobs(node, targets, _parts, _locks, Nodes, tell));
         var owner = Volumes.RestoreOrders.Read(job.Restore.Memory)?.Owner ?? "";
         var name = job.HasSnapshot ? job.Snapshot : job.HasRestore ? owner : job.HasVerify ? BackupKeys.Verify : JobGate.Everything;
         return await _gate.RunAsync(
@@ -114,9 +121,11 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
             tell,
             () => job.KindCase switch
             {
-                BackupJob.KindOneofCase.Snapshot => new SnapshotJob(node, targets, _parts, _locks, tell).RunAsync(job.Snapshot, job.IsExtra, token),
-                BackupJob.KindOneofCase.Restore => new RestoreJob(node, targets, _parts, tell).RunAsync(job, token),
+                BackupJob.KindOneofCase.Snapshot =>
+                    new SnapshotJob(node, targets, _parts, _locks, Nodes, tell).RunAsync(job.Snapshot, cause, token),
+                BackupJob.KindOneofCase.Restore => new RestoreJob(node, targets, _parts, Nodes, tell).RunAsync(job, token),
                 BackupJob.KindOneofCase.SetTarget => repository.SetTargetAsync(job.SetTarget, token),
+                BackupJob.KindOneofCase.ClaimTarget => repository.ClaimTargetAsync(token),
                 BackupJob.KindOneofCase.RemoveTarget => repository.RemoveTargetAsync(token),
                 BackupJob.KindOneofCase.Verify => repository.VerifyAsync(token),
                 BackupJob.KindOneofCase.Forget => repository.ForgetAsync(job.Forget, token),
@@ -142,10 +151,11 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
         }
         // Before the records are read: a job that ends after this has not written its result yet.
         var running = _started.Where(it => _gate.Contains(it.Key)).ToDictionary(it => it.Key, it => it.Value.Node);
-        var (record, parts) = await _parts.ReadAsync(stopping);
-        _records = new(record, parts);
-        // A restored site may be a trial, or incomplete. It leaves the repository alone until its hold is released.
-        if (record is null || targets.Check(record.Document) is not { } target || catalog.Intent.StoreHold is not null
+        var (record, parts, flock) = await ReadRecordsAsync(stopping);
+        if (record is null || !ClaimRules.MayWrite(record, flock))
+            return;
+        // A restored site may be incomplete. It leaves the repository alone until its hold is released.
+        if (targets.Check(record.Document) is not { } target || catalog.Intent.StoreHold is not null
             || _proctor.FindDriver()?.Deans.Snapshot.Situation.Restraint == Scheduling.Holds.Restraint.Starting)
             return;
 
@@ -166,6 +176,12 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
             StartDue(known, parts, running, digest);
     }
 
+    private async Task<Records> ReadRecordsAsync(CancellationToken cancellationToken)
+    {
+        var (target, parts) = await _parts.ReadAsync(cancellationToken);
+        return _records = new(target, parts, await targets.GetFlockAsync(cancellationToken));
+    }
+
     private bool TryStartCleanup(List<Subject> subjects, Dictionary<string, PartRecord> parts)
     {
         var isWaiting = parts.GetValueOrDefault(BackupKeys.Cleanup) is { Problem.Length: > 0 } last
@@ -176,14 +192,14 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
         if (!_gate.IsIdle || isWaiting || isDamaged || !subjects.Exists(subject => parts[subject.Name].NeedsCleanup))
             return false;
         var token = _term.Token;
-        var jobs = new RepositoryJobs(node, targets, _parts, _locks, _ => { });
+        var jobs = new RepositoryJobs(node, targets, _parts, _locks, Nodes, _ => { });
         Begin(_gate.RunAsync(JobGate.Everything, _ => { }, () => jobs.CleanUpAsync(subjects, token), token));
         return true;
     }
 
     private void StartDue(List<Subject> subjects, Dictionary<string, PartRecord> parts, Dictionary<string, NodeId> running, ulong digest)
     {
-        foreach (var subject in subjects.OrderBy(subject => parts[subject.Name].AttemptUnixMs))
+        foreach (var subject in subjects.OrderBy(it => it.Name == BackupKeys.Site).ThenBy(it => parts[it.Name].AttemptUnixMs))
         {
             var record = parts[subject.Name];
             // If the result of the last start could not be stored, as in a full store, it counts as a failure.
@@ -191,12 +207,15 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
                 record = new(record) { AttemptUnixMs = started.UnixMs, Problem = "not recorded" };
             var isBlocked = running.Count >= MaxScheduled || running.ContainsValue(subject.NodeId)
                 || _gate.Contains(subject.Name) || _gate.Contains(JobGate.Everything);
+            if (subject.Name == BackupKeys.Site && running.Count > 0 && ScheduleRules.WaitsForVolumes(subject.Settings, record, NowMs))
+                continue;
             var isDue = ScheduleRules.ShouldStart(subject.Settings, record, NowMs);
             if (isBlocked || !(isDue || (subject.Name == BackupKeys.Site && ScheduleRules.NeedsExtra(record, digest, NowMs))))
                 continue;
             running[subject.Name] = subject.NodeId;
             _started[subject.Name] = (subject.NodeId, NowMs);
-            Begin(RunAsync(new BackupJob { Snapshot = subject.Name, IsExtra = !isDue }, _ => { }, CancellationToken.None));
+            var cause = ScheduleRules.CauseOf(subject.Settings, record, NowMs);
+            Begin(RunAsync(new BackupJob { Snapshot = subject.Name }, cause, _ => { }, CancellationToken.None));
         }
     }
 
@@ -216,4 +235,7 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
             }
         }
     }
+
+    /// <param name="Flock">The uuid of this flock.</param>
+    private sealed record Records(TargetRecord? Target, Dictionary<string, PartRecord> Parts, string Flock);
 }

@@ -7,7 +7,7 @@ namespace Crux.Backups.Leader;
 
 /// <summary>The results of backups in group info. What exists is for the repository to say; these records only spare a look there.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class PartStore(NodeContext node)
+internal sealed class PartStore(NodeContext node, TargetStore targets)
 {
     private const int MaxAttempts = 16;
 
@@ -45,6 +45,7 @@ internal sealed class PartStore(NodeContext node)
     /// <summary>Makes the records of these subjects agree with the repository. No snapshot may be under way.</summary>
     public async Task MatchAsync(IEnumerable<string> subjects, SnapshotList inventory, CancellationToken cancellationToken)
     {
+        var flock = await targets.GetFlockAsync(cancellationToken);
         var bySubject = inventory.Complete.ToLookup(snapshot => snapshot.Subject);
         foreach (var subject in subjects)
         {
@@ -52,7 +53,7 @@ internal sealed class PartStore(NodeContext node)
                 subject,
                 record =>
                 {
-                    record.Newest = bySubject[subject].LastOrDefault();
+                    record.Newest = SnapshotList.NewestOf(bySubject[subject], flock);
                     record.Count = bySubject[subject].Count();
                 },
                 cancellationToken);

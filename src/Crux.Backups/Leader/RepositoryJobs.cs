@@ -9,7 +9,8 @@ using Crux.Placement.Operations;
 namespace Crux.Backups.Leader;
 
 /// <summary>The leader's work on the repository as a whole.</summary>
-internal sealed class RepositoryJobs(NodeContext node, TargetStore targets, PartStore parts, StaleLocks locks, Action<JobNews> tell)
+internal sealed class RepositoryJobs(
+    NodeContext node, TargetStore targets, PartStore parts, StaleLocks locks, NodeJobs nodes, Action<JobNews> tell)
 {
     /// <summary>Deleting unused data reads the whole index and rewrites packs, so it is done at most this often.</summary>
     private const long PrunePeriodMs = 20 * 3_600_000;
@@ -21,29 +22,40 @@ internal sealed class RepositoryJobs(NodeContext node, TargetStore targets, Part
         tell(new() { Step = "Opening the repository" });
         var restic = targets.Open(wanted);
         await restic.PrepareAsync(cancellationToken);
+        // Volumes take another way there than the leader's own restic, and it must work too.
+        await (await nodes.OpenAsync(restic, mayAdd: false, cancellationToken)).DisposeAsync();
         var inventory = await restic.ListAsync(cancellationToken);
         var doubt = await FindDoubtAsync(restic.Target, cancellationToken);
         var (before, records) = await parts.ReadAsync(cancellationToken);
+        var isSame = before is not null && targets.Check(before.Document)?.Repository == restic.Target.Repository;
+        var flock = await targets.GetFlockAsync(cancellationToken);
+        var writer = ClaimRules.WriterOf(isSame ? before : null, inventory, flock);
         // First, so that no record ever tells of a snapshot that the new target lacks.
-        if (before is null || targets.Check(before.Document)?.Repository != restic.Target.Repository)
+        if (!isSame)
         {
             foreach (var part in records.Keys)
                 await parts.RemoveAsync(part, cancellationToken);
         }
-        await targets.ReplaceAsync(wanted, doubt, cancellationToken);
+        await targets.ReplaceAsync(wanted, doubt, writer, cancellationToken);
         await MatchAsync(inventory, cancellationToken);
         return new() { Warnings = { doubt.Length == 0 ? [] : new[] { $"The backups may be lost together with the flock. {doubt}" } } };
     }
 
+    public async Task<JobNews> ClaimTargetAsync(CancellationToken cancellationToken)
+    {
+        await targets.ClaimAsync(cancellationToken);
+        return new();
+    }
+
     public async Task<JobNews> RemoveTargetAsync(CancellationToken cancellationToken)
     {
-        await targets.ReplaceAsync(wanted: null, doubt: "", cancellationToken);
+        await targets.ReplaceAsync(wanted: null, doubt: "", writer: "", cancellationToken);
         return new();
     }
 
     public async Task<JobNews> ForgetAsync(string id, CancellationToken cancellationToken)
     {
-        var restic = await targets.OpenAsync(cancellationToken);
+        var restic = await targets.OpenForWritingAsync(cancellationToken);
         if ((await restic.ListAsync(cancellationToken)).Complete.Where(it => SnapshotList.HasId(it, id)).ToList() is not [var snapshot])
             throw new BackupException("That is not the id of one snapshot. 'crux backup ls' lists them.");
         await locks.RemoveAsync(restic, cancellationToken);
@@ -54,7 +66,7 @@ internal sealed class RepositoryJobs(NodeContext node, TargetStore targets, Part
 
     public async Task<JobNews> VerifyAsync(CancellationToken cancellationToken)
     {
-        var restic = await targets.OpenAsync(cancellationToken);
+        var restic = await targets.OpenForReadingAsync(cancellationToken);
         var (_, records) = await parts.ReadAsync(cancellationToken);
         await restic.ProbeAsync(cancellationToken);
         return await RecordAsync(BackupKeys.Verify, VerifyAllAsync, cancellationToken);
@@ -78,7 +90,7 @@ internal sealed class RepositoryJobs(NodeContext node, TargetStore targets, Part
         BackupKeys.Cleanup,
         async () =>
         {
-            var restic = await targets.OpenAsync(cancellationToken);
+            var restic = await targets.OpenForWritingAsync(cancellationToken);
             var (_, records) = await parts.ReadAsync(cancellationToken);
             var due = subjects.FindAll(subject => records.GetValueOrDefault(subject.Name)?.NeedsCleanup == true);
             var inventory = await restic.ListAsync(cancellationToken);
@@ -133,7 +145,7 @@ internal sealed class RepositoryJobs(NodeContext node, TargetStore targets, Part
         {
             return new DriveInfo(target.Repository).DriveType == DriveType.Network
                 ? ""
-                : $"{target.Repository} is not on a network file system, and every node needs the same directory there.";
+                : $"{target.Repository} is not on a network file system, and every node that may lead needs the same directory there.";
         }
         try
         {

@@ -1,3 +1,4 @@
+using Crux.Backups.Repository;
 using Crux.Backups.Rules;
 using Crux.Backups.Volumes;
 using Crux.Intent;
@@ -11,7 +12,7 @@ using Google.Protobuf;
 namespace Crux.Backups.Leader;
 
 /// <summary>Has a node restore a snapshot, and then binds the volumes to it.</summary>
-internal sealed class RestoreJob(NodeContext node, TargetStore targets, PartStore parts, Action<JobNews> tell)
+internal sealed class RestoreJob(NodeContext node, TargetStore targets, PartStore parts, NodeJobs nodes, Action<JobNews> tell)
 {
     private const int MaxAttempts = 8;
 
@@ -23,10 +24,14 @@ internal sealed class RestoreJob(NodeContext node, TargetStore targets, PartStor
     {
         var (order, _) = await RestoreOrders.CheckAsync(node, job.Restore.Memory, cancellationToken);
         var to = JobCalls.FindLive(node, NodeId.Read(order.NodeId.Span)) ?? throw new BackupException("That node is away. Name another with --to.");
-        var inventory = await (await targets.OpenAsync(cancellationToken)).ListAsync(cancellationToken);
+        var restic = await targets.OpenForReadingAsync(cancellationToken);
+        await using var session = await nodes.OpenAsync(restic, mayAdd: false, cancellationToken);
+        var inventory = await restic.ListAsync(cancellationToken);
         var snapshot = RestoreOrders.Find(inventory, order);
         await DemandReplaceableAsync(await _reader.ReadAsync(cancellationToken), order, snapshot, to, cancellationToken);
-        var result = await NodeJobs.RunAsync(node, targets, to.Id, to.Name, job, tell, cancellationToken);
+        var rawLinks = ByteString.CopyFrom(await restic.ReadRawLinksAsync(snapshot, cancellationToken));
+        var request = new VolumeJob { Restore = job.Restore, Restored = snapshot, RawLinks = rawLinks };
+        var result = await nodes.RunAsync(session, to, request, tell, cancellationToken);
         await BindAsync(order, snapshot, to, result, cancellationToken);
         await parts.MatchAsync([order.Owner], inventory, cancellationToken);
         return result;

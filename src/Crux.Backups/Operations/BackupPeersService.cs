@@ -1,5 +1,6 @@
 using Crux.Backups.Leader;
 using Crux.Backups.Repository;
+using Crux.Backups.Rules;
 using Crux.Backups.Sites;
 using Crux.Backups.Volumes;
 using Crux.Node.Systems;
@@ -19,7 +20,7 @@ internal sealed class BackupPeersService(NodeContext node, TargetStore targets, 
         var token = context.CancellationToken;
         var inventory = await JobCalls.RefuseFailuresAsync(async () =>
         {
-            var restic = await targets.OpenAsync(token);
+            var restic = await targets.OpenForReadingAsync(token);
             await restic.ProbeAsync(token);
             return await restic.ListAsync(token);
         });
@@ -30,8 +31,25 @@ internal sealed class BackupPeersService(NodeContext node, TargetStore targets, 
     public override Task<LockHolders> FindHolders(RepositoryLocks request, ServerCallContext context) =>
         Task.FromResult(new LockHolders { Holders = { request.Locks.Select(held => LocalLocks.FindHolder(held, local.IsBusy)) } });
 
-    public override Task Run(BackupJob request, IServerStreamWriter<JobNews> responseStream, ServerCallContext context) =>
-        JobCalls.ServeAsync(responseStream, tell => driver.RunAsync(request, tell, context.CancellationToken), context.CancellationToken);
+    public override Task Run(BackupJob request, IServerStreamWriter<JobNews> responseStream, ServerCallContext context)
+    {
+        var token = context.CancellationToken;
+        return JobCalls.ServeAsync(responseStream, tell => driver.RunAsync(request, SnapshotCause.Command, tell, token), token);
+    }
+
+    public override Task Tunnel(
+        IAsyncStreamReader<TunnelPart> requestStream, IServerStreamWriter<TunnelPart> responseStream, ServerCallContext context) =>
+        JobCalls.RefuseFailuresAsync(async () =>
+        {
+            await driver.Nodes.ServeTunnelAsync(PeerCaller.Of(context), requestStream, responseStream, context.CancellationToken);
+            return true;
+        });
+
+    public override Task RunOnVolumes(VolumeJob request, IServerStreamWriter<JobNews> responseStream, ServerCallContext context)
+    {
+        var token = context.CancellationToken;
+        return JobCalls.ServeAsync(responseStream, tell => local.RunAsync(PeerCaller.Of(context), request, tell, token), token);
+    }
 
     public override Task<LocalVolumes> Inspect(BackupQuery request, ServerCallContext context) =>
         JobCalls.RefuseFailuresAsync(() => local.InspectAsync(request.Subject, context.CancellationToken));
@@ -41,9 +59,8 @@ internal sealed class BackupPeersService(NodeContext node, TargetStore targets, 
         var token = context.CancellationToken;
         return JobCalls.ServeAsync(responseStream, WorkAsync, token);
 
-        Task<JobNews> WorkAsync(Action<JobNews> tell) =>
-            request.HasSetAttributes ? AttributeOrders.ObeyAsync(node, request, token)
-            : request.HasRestore ? local.RestoreAsync(request.Restore.Memory, tell, token)
-            : local.SnapshotAsync(request.Snapshot, tell, token);
+        Task<JobNews> WorkAsync(Action<JobNews> tell) => request.HasSetAttributes
+            ? AttributeOrders.ObeyAsync(node, request, token)
+            : throw new BackupException($"{node.Facts.Name} runs another release than the leader. See 'crux members'.");
     }
 }

@@ -1,7 +1,9 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.IO.Pipelines;
 using System.Text;
 using Crux.Picket.Linux;
+using Crux.Placement;
 
 namespace Crux.Backups.Repository;
 
@@ -13,7 +15,10 @@ public sealed class Restic(Target target, TargetSecrets secrets, string machine,
 {
     internal const string Program = "restic";
 
-    private const int SigInt = 2, MaxMessageLength = 8 << 10;
+    /// <summary>How every message about a failed run begins.</summary>
+    internal const string FailureStart = "'restic ";
+
+    private const int SigInt = 2, MaxMessageLength = 8 << 10, ChunkBytes = 64 << 10;
 
     /// <summary>restic itself retries for minutes when a bucket is down, or waits for ever.</summary>
     private static readonly TimeSpan ProbeLimit = TimeSpan.FromSeconds(30);
@@ -21,8 +26,16 @@ public sealed class Restic(Target target, TargetSecrets secrets, string machine,
     /// <summary>After SIGINT it has this long to remove its lock.</summary>
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(3);
 
+    /// <summary>A download that delivers nothing for this long is given up. restic first reads the whole index.</summary>
+    private static readonly TimeSpan DumpLimit = TimeSpan.FromMinutes(10);
+
+    /// <summary>So that restic trusts the same authorities as this process.</summary>
+    private static readonly string[] InheritedVariables = ["SSL_CERT_FILE", "SSL_CERT_DIR"];
+
     /// <summary>Where the repository is.</summary>
     public Target Target => target;
+
+    internal TargetSecrets Secrets => secrets;
 
     /// <summary>Fails unless the repository answers, and accepts the keys and the password.</summary>
     public Task ProbeAsync(CancellationToken cancellationToken) =>
@@ -34,59 +47,59 @@ public sealed class Restic(Target target, TargetSecrets secrets, string machine,
 
     /// <summary>Gives a file of a snapshot to <paramref name="read"/>, or a folder as a tar archive.</summary>
     public Task DumpAsync(string id, string path, Func<Stream, CancellationToken, Task> read, CancellationToken cancellationToken) =>
-        RunAsync(["dump", "--no-lock", id, path], read, Timeout.InfiniteTimeSpan, folder: null, cancellationToken);
+        RunAsync(new(["dump", "--no-lock", id, path], DumpLimit), (output, watch) => PipeAsync(output, read, watch), cancellationToken);
 
     /// <summary>Whether a message says that another program's lock is in the way.</summary>
     internal static bool IsAboutLock(string message) => message.Contains("already locked", StringComparison.Ordinal);
 
-    /// <summary>Its variables. The secrets are never among the arguments.</summary>
-    /// <param name="repository">Another way to the same repository.</param>
-    internal Dictionary<string, string> VariablesFor(string? repository = null) => new()
+    /// <summary>The variables that every run needs. The secrets are never among the arguments.</summary>
+    internal static Dictionary<string, string> VariablesOf(string repository, string password) => new()
     {
-        ["RESTIC_REPOSITORY"] = repository ?? target.Repository,
-        ["RESTIC_PASSWORD"] = secrets.Password,
+        ["RESTIC_REPOSITORY"] = repository,
+        ["RESTIC_PASSWORD"] = password,
         ["RESTIC_PROGRESS_FPS"] = "2",
-        ["AWS_ACCESS_KEY_ID"] = secrets.AccessKey,
-        ["AWS_SECRET_ACCESS_KEY"] = secrets.SecretKey,
-        ["AWS_DEFAULT_REGION"] = target.Region,
     };
 
-    /// <summary>Makes a few sentences of restic's standard error.</summary>
-    internal BackupException Explain(string verb, string messages, string otherwise)
+    /// <summary>Makes a few sentences of restic's standard error, which must hold no secret.</summary>
+    internal static string Describe(string verb, string machine, string messages, string otherwise)
     {
-        foreach (var secret in new[] { secrets.Password, secrets.SecretKey }.Where(secret => secret.Length > 0))
-            messages = messages.Replace(secret, "(secret)", StringComparison.Ordinal);
         var advice = IsAboutLock(messages) ? " Crux removes that lock once its node says that restic has ended, or after 30 minutes." : "";
-        if (IsAboutReadOnlyFolder(messages))
-            advice = $" {ReadOnlyAdvice()}";
-        return new($"'restic {verb}' failed on {machine}: {ResticOutput.Summarize(messages) ?? otherwise}{advice}");
+        return $"{FailureStart}{verb}' failed on {machine}: {ResticOutput.Summarize(messages) ?? otherwise}{advice}";
     }
+
+    internal BackupException Explain(string verb, string messages, string otherwise) =>
+        new(Describe(verb, machine, WithoutSecrets(messages), otherwise) + AdviceFor(messages));
+
+    /// <summary>For a failure of this process's own access to the repository's files.</summary>
+    internal BackupException ExplainAccess(string cause) =>
+        new($"{machine} can't use {target.Repository}: {ResticOutput.Summarize(WithoutSecrets(cause))}{AdviceFor(cause)}");
 
     internal async Task<string> ReadAsync(string[] arguments, TimeSpan limit, CancellationToken cancellationToken)
     {
         using var output = new MemoryStream();
-        await RunAsync(arguments, (stream, token) => stream.CopyToAsync(output, token), limit, folder: null, cancellationToken);
+        await RunAsync(new(arguments, limit), (stream, watch) => stream.CopyToAsync(output, watch.Token), cancellationToken);
         return Encoding.UTF8.GetString(output.ToArray());
     }
 
-    internal async Task RunAsync(
-        string[] arguments, Func<Stream, CancellationToken, Task> read, TimeSpan limit, string? folder, CancellationToken cancellationToken)
+    /// <param name="read">Gets its output, and notes its progress.</param>
+    internal async Task RunAsync(ResticRun run, Func<Stream, ProgressWatch, Task> read, CancellationToken cancellationToken)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        end.CancelAfter(limit);
-        using var process = Start(arguments, folder);
+        var arguments = run.Arguments;
+        using var watch = new ProgressWatch(run.Limit, TimeProvider.System, cancellationToken);
+        using var process = Start(arguments, run.Folder);
         var messages = ReadMessagesAsync(process.StandardError);
         try
         {
-            await FeedAsync(process.StandardInput);
-            await read(process.StandardOutput.BaseStream, end.Token);
-            await process.StandardOutput.BaseStream.CopyToAsync(Stream.Null, end.Token);
-            await process.WaitForExitAsync(end.Token);
+            await FeedAsync(process.StandardInput.BaseStream, run.Input).WaitAsync(watch.Token);
+            await read(process.StandardOutput.BaseStream, watch);
+            watch.Note();
+            await process.StandardOutput.BaseStream.CopyToAsync(Stream.Null, watch.Token);
+            await process.WaitForExitAsync(watch.Token);
         }
-        catch (OperationCanceledException) when (end.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        catch (Exception) when (watch.HasStalled)
         {
             await StopAsync(process);
-            throw Explain(arguments[0], await messages, $"{target.Repository} gave no result within {limit.TotalSeconds:0} s.");
+            throw Explain(arguments[0], await messages, $"{target.Repository} gave no result within {run.Limit.TotalSeconds:0} s.");
         }
         catch (EndOfStreamException)
         {
@@ -101,6 +114,15 @@ public sealed class Restic(Target target, TargetSecrets secrets, string machine,
             throw Explain(arguments[0], await messages, $"exit code {process.ExitCode}.");
     }
 
+    private string WithoutSecrets(string messages)
+    {
+        foreach (var secret in new[] { secrets.Password, secrets.SecretKey }.Where(secret => secret.Length > 0))
+            messages = messages.Replace(secret, "(secret)", StringComparison.Ordinal);
+        return messages;
+    }
+
+    private string AdviceFor(string messages) => IsAboutReadOnlyFolder(messages) ? $" {ReadOnlyAdvice()}" : "";
+
     // A volume's own disk may be read-only too, so the line must name the repository.
     private bool IsAboutReadOnlyFolder(string messages) => TargetRules.UrlOf(target.Repository) is null
         && messages.Split('\n').Any(line => line.Contains(target.Repository, StringComparison.Ordinal)
@@ -110,17 +132,43 @@ public sealed class Restic(Target target, TargetSecrets secrets, string machine,
     private string ReadOnlyAdvice()
     {
         var path = target.Repository.Contains(' ', StringComparison.Ordinal) ? $"\"{target.Repository}\"" : target.Repository;
-        return "The packaged unit lets fulcrum write only to its own directories. On every node, create this one for the user crux, "
+        return "The packaged unit lets fulcrum write only to its own directories. On every node that may lead, create this one for the user crux, "
             + $"put the lines '[Service]' and 'ReadWritePaths={path}' into /etc/systemd/system/fulcrum.service.d/backups.conf, "
             + "and run 'systemctl daemon-reload && systemctl restart fulcrum'.";
     }
 
-    // The content of a receipt. No other command reads its input.
-    private static async Task FeedAsync(StreamWriter input)
+    // The deadline runs only while restic is waited for, because the reader may be slow too.
+    private static async Task PipeAsync(Stream output, Func<Stream, CancellationToken, Task> read, ProgressWatch watch)
+    {
+        var pipe = new Pipe();
+        await Task.WhenAll(ConsumeAsync(), ProduceAsync());
+
+        async Task ConsumeAsync()
+        {
+            await using var content = pipe.Reader.AsStream();
+            await read(content, watch.Token);
+        }
+
+        async Task ProduceAsync()
+        {
+            await using var end = pipe.Writer.AsStream();
+            while (await output.ReadAsync(pipe.Writer.GetMemory(ChunkBytes), watch.Token) is > 0 and var count)
+            {
+                pipe.Writer.Advance(count);
+                watch.Allow(Timeout.InfiniteTimeSpan);
+                if ((await pipe.Writer.FlushAsync(watch.Token)).IsCompleted)
+                    break;
+                watch.Note();
+            }
+            watch.Allow(Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    private static async Task FeedAsync(Stream input, ReadOnlyMemory<byte> content)
     {
         try
         {
-            await input.WriteAsync("The snapshot that the tag 'of' names is complete.\n");
+            await input.WriteAsync(content);
             input.Close();
         }
         catch (IOException)
@@ -167,8 +215,13 @@ public sealed class Restic(Target target, TargetSecrets secrets, string machine,
             WorkingDirectory = folder ?? "/",
         };
         start.Environment.Clear();
-        foreach (var (name, value) in VariablesFor())
+        foreach (var name in InheritedVariables.Where(name => Environment.GetEnvironmentVariable(name) is not null))
+            start.Environment[name] = Environment.GetEnvironmentVariable(name);
+        foreach (var (name, value) in VariablesOf(target.Repository, secrets.Password))
             start.Environment[name] = value;
+        start.Environment["AWS_ACCESS_KEY_ID"] = secrets.AccessKey;
+        start.Environment["AWS_SECRET_ACCESS_KEY"] = secrets.SecretKey;
+        start.Environment["AWS_DEFAULT_REGION"] = target.Region;
         try
         {
             return Process.Start(start)!;

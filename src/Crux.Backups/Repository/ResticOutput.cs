@@ -9,14 +9,19 @@ internal static class ResticOutput
 
     /// <summary>Follows <c>restic backup --json</c>. The result has no id if no snapshot was saved; its id is a short one.</summary>
     /// <param name="progressed">Gets the bytes read and the bytes in all, whenever a file or a byte more has been read.</param>
-    public static async Task<Snapshot> FollowBackupAsync(Stream output, Action<long, long> progressed, CancellationToken cancellationToken)
+    /// <param name="complained">Gets each line that is neither progress nor the result.</param>
+    public static async Task<Snapshot> FollowBackupAsync(
+        Stream output, Action<long, long> progressed, Action<string> complained, CancellationToken cancellationToken)
     {
         var (result, last) = (new Snapshot(), -1L);
         using var reader = new StreamReader(output, leaveOpen: true);
         while (await reader.ReadLineAsync(cancellationToken) is { } line)
         {
-            if (TryParse(line) is not { ValueKind: JsonValueKind.Object } json)
+            if (TryParse(line) is not { ValueKind: JsonValueKind.Object } json || json.Text("message_type") is not ("status" or "summary"))
+            {
+                complained(line);
                 continue;
+            }
             var work = json.Number("bytes_done") + json.Number("files_done");
             if (json.Text("message_type") == "summary")
                 result = new() { Id = json.Text("snapshot_id"), Bytes = json.Number("total_bytes_processed"), AddedBytes = json.Number("data_added") };
@@ -39,6 +44,8 @@ internal static class ResticOutput
         {
             if (TryParse(line) is { ValueKind: JsonValueKind.Object } json && json.Text("item").Length > 0)
                 line = $"it can't read {json.Text("item")}, which may be gone, or belong to a user outside the instance";
+            else if (TryParse(line) is { ValueKind: JsonValueKind.Object } exit && exit.Text("message").Length > 0)
+                line = exit.Text("message");
             var text = string.Concat(line.Replace("Fatal: ", "", StringComparison.Ordinal).Where(c => !char.IsControl(c)).Take(MaxLineLength));
             return $"{text.TrimEnd('.')}.";
         }

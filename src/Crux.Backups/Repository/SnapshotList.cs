@@ -15,6 +15,8 @@ public sealed record SnapshotList(IReadOnlyList<Snapshot> Complete, IReadOnlyLis
     /// <summary>The digits of an id that are shown, and the fewest that name a snapshot.</summary>
     public const int ShortIdLength = 8;
 
+    internal const string ReceiptFile = "receipt";
+
     private const string DataTag = "crux-data-v1", ReceiptTag = "crux-receipt-v1";
 
     /// <summary>The start of a snapshot's id, as restic shows it.</summary>
@@ -23,6 +25,11 @@ public sealed record SnapshotList(IReadOnlyList<Snapshot> Complete, IReadOnlyLis
     /// <summary>Whether an operator means this snapshot by an id or its start.</summary>
     public static bool HasId(Snapshot snapshot, string id) =>
         id.Length >= ShortIdLength && snapshot.Id.StartsWith(id, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>The last of these snapshots that a flock has taken, or else the last of all; null if there is none.</summary>
+    /// <remarks>Another flock's may be newer, and be those of a trial.</remarks>
+    public static Snapshot? NewestOf(IEnumerable<Snapshot> snapshots, string flock) =>
+        snapshots.OrderBy(it => it.Flock == flock).LastOrDefault();
 
     /// <summary>Reads the output of <c>restic snapshots --json</c>. Snapshots that Crux has not made are left out.</summary>
     internal static SnapshotList Parse(string text)
@@ -59,9 +66,11 @@ public sealed record SnapshotList(IReadOnlyList<Snapshot> Complete, IReadOnlyLis
             ReceiptTag, $"of={snapshot.Id}", $"flock={snapshot.Flock}", $"node={Uri.EscapeDataString(snapshot.Node)}",
             $"volumes={string.Join('+', snapshot.Volumes)}", $"bytes={snapshot.Bytes}", $"added={snapshot.AddedBytes}",
             $"frozen-ms={snapshot.FrozenMs}", $"missing={snapshot.MissingFiles}", $"disk={snapshot.DiskBytes}",
-            $"extra={(snapshot.IsExtra ? 1 : 0)}",
+            $"extra={(snapshot.IsExtra ? 1 : 0)}", $"manual={(snapshot.IsManual ? 1 : 0)}",
+            $"tree={snapshot.TreeHash}", $"raw-links={(snapshot.HasRawLinks ? 1 : 0)}",
         ];
-        return ["backup", "--quiet", "--force", "--stdin", "--stdin-filename=receipt", $"--host={snapshot.Subject}", .. tags.Select(it => $"--tag={it}")];
+        string[] source = ["--stdin", $"--stdin-filename={ReceiptFile}", $"--host={snapshot.Subject}"];
+        return ["backup", "--quiet", "--force", .. source, .. tags.Select(it => $"--tag={it}")];
     }
 
     private static (Snapshot Snapshot, List<string> Tags) Read(JsonElement json)
@@ -82,6 +91,9 @@ public sealed record SnapshotList(IReadOnlyList<Snapshot> Complete, IReadOnlyLis
         FrozenMs = NumberOf(tags, "frozen-ms"),
         DiskBytes = NumberOf(tags, "disk"),
         IsExtra = NumberOf(tags, "extra") == 1,
+        IsManual = NumberOf(tags, "manual") == 1,
+        TreeHash = ValueOf(tags, "tree"),
+        HasRawLinks = NumberOf(tags, "raw-links") == 1,
         MissingFiles = (int)Math.Min(int.MaxValue, NumberOf(tags, "missing")),
     };
 

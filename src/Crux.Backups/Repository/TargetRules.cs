@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Crux.Node.Security;
+using Crux.Node.Systems;
 
 namespace Crux.Backups.Repository;
 
@@ -26,6 +27,10 @@ public static class TargetRules
             throw new FormatException("Other users can read a command line. Put the keys into AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");
         return $"{S3}{url.Scheme}://{url.Authority}/{url.AbsolutePath.Trim('/')}";
     }
+
+    /// <summary>Null if the record is malformed. It does not check the signature.</summary>
+    public static Target? Read(TargetRecord record) =>
+        SignedDocument.TryRead(record.Document.Memory, out var signed) ? Messages.TryParse(Target.Parser, signed.Body) : null;
 
     /// <summary>Null for a directory.</summary>
     public static Uri? UrlOf(string repository) => repository.StartsWith(S3, StringComparison.Ordinal) ? new(repository[S3.Length..]) : null;

@@ -9,6 +9,9 @@ internal static class Upkeep
 
     private static readonly TimeSpan ShortLimit = TimeSpan.FromMinutes(1), Limit = TimeSpan.FromMinutes(10), PruneLimit = TimeSpan.FromHours(6);
 
+    /// <summary>A check that counts nothing more for this long is given up.</summary>
+    private static readonly TimeSpan CheckLimit = TimeSpan.FromHours(1);
+
     /// <summary>Creates the repository unless it exists, and fails unless it can be read and written.</summary>
     public static async Task PrepareAsync(this Restic restic, CancellationToken cancellationToken)
     {
@@ -29,11 +32,27 @@ internal static class Upkeep
     }
 
     /// <summary>Makes a snapshot count, and returns it as the repository lists it.</summary>
-    public static async Task<Snapshot> ConfirmAsync(this Restic restic, Snapshot snapshot, CancellationToken cancellationToken)
+    /// <param name="rawLinks">See <see cref="JobNews.RawLinks"/>.</param>
+    public static async Task<Snapshot> ConfirmAsync(
+        this Restic restic, Snapshot snapshot, ReadOnlyMemory<byte> rawLinks, CancellationToken cancellationToken)
     {
-        await restic.ReadAsync(SnapshotList.ReceiptCommand(snapshot), Limit, cancellationToken);
+        var command = SnapshotList.ReceiptCommand(new(snapshot) { HasRawLinks = !rawLinks.IsEmpty });
+        var content = rawLinks.IsEmpty ? "The snapshot that the tag 'of' names is complete.\n"u8.ToArray() : rawLinks;
+        await restic.RunAsync(new(command, Limit) { Input = content }, (_, _) => Task.CompletedTask, cancellationToken);
         return (await restic.ListAsync(cancellationToken)).Complete.LastOrDefault(it => SnapshotList.HasId(it, snapshot.Id))
             ?? throw new BackupException("The repository does not list the snapshot that was just written. Run 'crux backup verify'.");
+    }
+
+    /// <summary>What <see cref="ConfirmAsync"/> has got.</summary>
+    public static async Task<byte[]> ReadRawLinksAsync(this Restic restic, Snapshot snapshot, CancellationToken cancellationToken)
+    {
+        if (!snapshot.HasRawLinks)
+            return [];
+
+        using var content = new MemoryStream();
+        await restic.DumpAsync(
+            snapshot.Receipt, $"/{SnapshotList.ReceiptFile}", (output, token) => output.CopyToAsync(content, token), cancellationToken);
+        return content.ToArray();
     }
 
     public static async Task ForgetAsync(this Restic restic, IReadOnlyCollection<Snapshot> snapshots, CancellationToken cancellationToken)
@@ -66,14 +85,20 @@ internal static class Upkeep
 
     /// <summary>Downloads all data, and checks it and every snapshot's references to it.</summary>
     public static Task CheckAsync(this Restic restic, Action<string> tell, CancellationToken cancellationToken) => restic.RunAsync(
-        ["check", "--read-data", "--no-lock", "--no-cache"],
-        async (output, token) =>
+        new(["check", "--read-data", "--no-lock", "--no-cache"], CheckLimit),
+        async (output, watch) =>
         {
             using var reader = new StreamReader(output, leaveOpen: true);
-            while (await reader.ReadLineAsync(token) is { } line)
+            var lastCount = "";
+            while (await reader.ReadLineAsync(watch.Token) is { } line)
+            {
                 tell(line.Trim());
+                // A line such as "[0:07] 50.00%  1 / 2 packs" also comes when only the time has changed.
+                var count = line[(line.IndexOf(']', StringComparison.Ordinal) + 1)..];
+                if (count != lastCount)
+                    watch.Note();
+                lastCount = count;
+            }
         },
-        Timeout.InfiniteTimeSpan,
-        folder: null,
         cancellationToken);
 }

@@ -14,16 +14,32 @@ internal static class ScheduleRules
     /// <summary>Extra snapshots of the site are at least this far apart.</summary>
     public const long ExtraPauseMs = 300_000;
 
+    /// <summary>After so many <see cref="PartRecord.CostlyFailures"/>, attempts come only at the scheduled times.</summary>
+    private const int MaxCostlyFailures = 3;
+
     /// <summary>The first scheduled time that no snapshot has followed; null without a schedule.</summary>
     public static long? DueOf(SnapshotSettings settings, PartRecord record) => NextAfter(settings, record.Newest?.UnixMs ?? record.SinceUnixMs);
 
     public static bool ShouldStart(SnapshotSettings settings, PartRecord record, long nowMs)
     {
+        // Otherwise a database that is too large for its limit would be frozen every half hour, to no end.
+        if (record is { Problem.Length: > 0, CostlyFailures: >= MaxCostlyFailures })
+            return nowMs >= NextAfter(settings, record.AttemptUnixMs);
         if (record.Problem.Length > 0)
             return NextAfter(settings, record.AttemptUnixMs) is { } next && nowMs >= Math.Min(next, record.AttemptUnixMs + RetryMs);
         // The snapshot has the time of its node, which may be behind. That must not start one after the other.
         return nowMs >= DueOf(settings, record) && (record.Newest is null || nowMs >= NextAfter(settings, record.AttemptUnixMs));
     }
+
+    /// <summary>For a snapshot that the leader starts. One that only repeats a failed command must cost no other its place.</summary>
+    public static SnapshotCause CauseOf(SnapshotSettings settings, PartRecord record, long nowMs) =>
+        nowMs >= DueOf(settings, record) ? SnapshotCause.Schedule : SnapshotCause.Extra;
+
+    /// <summary>
+    /// Whether the site's scheduled snapshot lets those of volumes go first. A restore from it takes none that are newer.
+    /// </summary>
+    public static bool WaitsForVolumes(SnapshotSettings settings, PartRecord record, long nowMs) =>
+        DueOf(settings, record) is { } due && nowMs >= due && nowMs < due + (GraceMs / 2);
 
     /// <summary>Whether a restore from the site's newest snapshot would undo a change of keys or rules, such as a revocation.</summary>
     public static bool NeedsExtra(PartRecord record, ulong accessDigest, long nowMs) =>

@@ -16,7 +16,7 @@ internal static class SiteSubjects
         foreach (var volumes in BindingsOf(catalog.Intent).Where(it => it.Binding.Created).GroupBy(it => it.Id.Owner))
         {
             var settings = SettingsOf(catalog, volumes.Key);
-            subjects.Add(new(volumes.Key, settings ?? SnapshotSettings.Default)
+            subjects.Add(new(volumes.Key, settings is null ? SnapshotSettings.Default : Complete(settings, target))
             {
                 Volumes = [.. volumes.Select(it => it.Id.Name)],
                 NodeId = VolumeBook.NodeOf(volumes.First().Binding),
@@ -25,9 +25,15 @@ internal static class SiteSubjects
             });
         }
         if (target is not null)
-            subjects.Add(new(BackupKeys.Site, new() { Schedule = new(target.Schedule, target.Zone), Keep = target.Keep }));
+            subjects.Add(new(BackupKeys.Site, Complete(SnapshotSettings.Default, target)));
         return subjects;
     }
+
+    /// <summary>Gives the target's schedule to settings that have none, and don't say <c>snapshot never</c>.</summary>
+    public static SnapshotSettings Complete(SnapshotSettings settings, Target? target) =>
+        target is null || settings.IsUnwanted || settings.Schedule is not null
+            ? settings
+            : settings with { Schedule = new(target.Schedule, target.Zone), Keep = target.Keep };
 
     /// <summary>Null unless a list with a valid signature has the instance's service.</summary>
     public static SnapshotSettings? SettingsOf(Catalog catalog, string owner) =>

@@ -5,7 +5,7 @@ namespace Crux.Backups.Rules;
 /// <summary>Whether a disk can take a staging copy, and when that copy is close enough to freeze the instance.</summary>
 internal static class StagingRules
 {
-    private const int MaxRunningPasses = 5;
+    private const int MaxRunningPasses = 8;
     private const long LeastReserveBytes = 2L << 30;
 
     private static readonly TimeSpan ShortPass = TimeSpan.FromSeconds(1);
@@ -24,8 +24,12 @@ internal static class StagingRules
     public static bool IsCrowding(DiskRoom room, long volumeBytes) => room.FreeBytes < ReserveOf(room, volumeBytes) / 2;
 
     /// <summary>Whether one more pass while the instance runs is likely to shorten the freeze.</summary>
-    public static bool NeedsAnotherPass(int passes, TimeSpan last, TimeSpan before) =>
-        passes < MaxRunningPasses && last >= ShortPass && last < before / 2;
+    /// <remarks>
+    /// The frozen pass copies what has changed during the last one. So while that is near the limit, any gain is worth a pass,
+    /// and so is the chance of a quiet moment between two checkpoints of a database.
+    /// </remarks>
+    public static bool NeedsAnotherPass(int passes, TimeSpan last, TimeSpan before, TimeSpan freezeLimit) =>
+        passes < MaxRunningPasses && last >= ShortPass && (last < before / 2 || last > freezeLimit / 2);
 
     private static long ReserveOf(DiskRoom room, long volumeBytes) => Math.Min(room.TotalBytes / 10, Math.Max(LeastReserveBytes, volumeBytes));
 }

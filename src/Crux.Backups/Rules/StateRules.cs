@@ -32,6 +32,11 @@ internal static class StateRules
         {
             if (parts.Where(part => part.Schedule.Length > 0).ToList() is [_, ..] scheduled)
                 yield return Trouble("backup-target", $"No snapshot is taken of {NamesOf(scheduled)}.", TargetStore.NoTarget);
+            if (parts.Where(part => part.State == PartStates.Unscheduled).ToList() is [_, ..] others)
+            {
+                const string Advice = "Run 'crux backup target set URL', or add 'snapshot never' where the data needs none.";
+                yield return new(Trouble("backup-none", $"The data of {NamesOf(others)} has no backup.", Advice)) { IsHint = true };
+            }
             yield break;
         }
         foreach (var part in parts)
@@ -43,11 +48,6 @@ internal static class StateRules
                 yield return Trouble("backup-failed", $"The backup of {name} failed. {part.Problem} {newest}", $"Try again with '{again}'.");
             else if (part.State == PartStates.Late)
                 yield return Trouble("backup-late", $"The backup of {name} is {Age(nowMs - part.DueUnixMs)} late. {newest}", $"Run '{again}'.");
-        }
-        if (parts.Where(part => part is { State: PartStates.Unscheduled, Newest: null }).ToList() is [_, ..] without)
-        {
-            const string Advice = "Add a line such as 'snapshot every \"0 3 * * *\" keep 14' to the statement, or 'snapshot never'.";
-            yield return Trouble("backup-none", $"The volumes of {NamesOf(without)} have no backup.", Advice);
         }
     }
 

@@ -6,6 +6,7 @@ using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
 using Crux.Pastiche.S3.Keys;
 using Crux.Store;
+using Crux.Store.Manifests;
 
 namespace Crux.Backups.Sites;
 
@@ -23,6 +24,12 @@ internal static class AccessDigest
         List<string> facts = [$"{orders.LastOrDefault(order => Kinds.Contains(order.Kind))?.Sequence}"];
         foreach (var prefix in Prefixes)
             facts.AddRange((await node.Get<IGroupInfo>().ListAsync(prefix, cancellationToken)).Entries.Select(it => $"{it.Key} {it.Revision}"));
+        var manifests = (await node.Get<IGroupInfo>().ListAsync(ManifestKeys.Current, cancellationToken)).Entries;
+        facts.AddRange(manifests.SelectMany(PermissionsIn));
         return BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', facts)))) | 1;
     }
+
+    private static IEnumerable<string> PermissionsIn(InfoEntry entry) => Manifest.TryRead(entry.Value, out var manifest)
+        ? manifest.AllowedNodes.Concat(manifest.AllowedServices).Select(reader => $"{entry.Key} {reader}")
+        : [];
 }

@@ -63,8 +63,7 @@ public sealed class SiteBackup
     public Target? Target =>
         Info.Items.FirstOrDefault(item => item.Key == BackupKeys.Target) is { } item
         && Messages.TryParse(TargetRecord.Parser, item.Value.Memory) is { } record
-        && Node.Systems.SignedDocument.TryRead(record.Document.Memory, out var signed)
-            ? Messages.TryParse(Target.Parser, signed.Body)
+            ? TargetRules.Read(record)
             : null;
 
     /// <summary>Downloads and checks it.</summary>

@@ -5,6 +5,7 @@ using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket.Containers;
 using Crux.Picket.Linux;
+using Crux.Placement;
 using Crux.Placement.Proctor;
 using Crux.Protos;
 using Crux.Scheduling.Holds;
@@ -20,7 +21,7 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
 {
     private const int MaxNamed = 100;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromHours(12), ReportLimit = TimeSpan.FromMinutes(1), LookPeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StallLimit = TimeSpan.FromMinutes(10), ReportLimit = TimeSpan.FromMinutes(1), LookPeriod = TimeSpan.FromSeconds(1);
 
     /// <summary>A new machine finds these out for itself.</summary>
     private static readonly string[] OfMachine = ["arch", "cores", "memory-mib", ImageRules.RuntimeAttribute, NetworkMapper.Attribute];
@@ -28,7 +29,8 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
     private readonly string _folder = Path.Combine(node.FlockDirectory, "backup", "site");
     private readonly PasticheSystem _pastiche = node.Get<PasticheSystem>();
 
-    public async Task<JobNews> WriteAsync(bool isExtra, CancellationToken cancellationToken)
+    /// <param name="labels">Its subject, its flock, and why it is taken.</param>
+    public async Task<JobNews> WriteAsync(Snapshot labels, CancellationToken cancellationToken)
     {
         tell(new() { Step = "Opening the repository" });
         await restic.ProbeAsync(cancellationToken);
@@ -41,12 +43,18 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
             DurableFile.Replace(Path.Combine(_folder, SiteBackup.ContentsFile), contents.Contents.ToByteArray());
 
             var saved = new Snapshot();
-            string[] command = [.. SnapshotList.DataCommand(BackupKeys.Site, $"{authority.Lineage}"), "--force", SiteBackup.ContentsFile, SiteBackup.FilesFolder];
-            await restic.RunAsync(command, async (output, token) => saved = await FollowAsync(output, token), Limit, _folder, cancellationToken);
-            var described = new Snapshot(saved) { Subject = BackupKeys.Site, Flock = $"{authority.Lineage}", Node = node.Facts.Name };
-            described.MissingFiles = contents.MissingFiles;
-            described.IsExtra = isExtra;
-            var result = new JobNews { Snapshot = await restic.ConfirmAsync(described, cancellationToken) };
+            string[] command = [.. SnapshotList.DataCommand(BackupKeys.Site, labels.Flock), "--force", SiteBackup.ContentsFile, SiteBackup.FilesFolder];
+            var run = new ResticRun(command, StallLimit) { Folder = _folder };
+            await restic.RunAsync(run, async (output, watch) => saved = await FollowAsync(output, watch), cancellationToken);
+            var described = new Snapshot(labels)
+            {
+                Id = saved.Id,
+                Bytes = saved.Bytes,
+                AddedBytes = saved.AddedBytes,
+                Node = node.Facts.Name,
+                MissingFiles = contents.MissingFiles,
+            };
+            var result = new JobNews { Snapshot = await restic.ConfirmAsync(described, rawLinks: default, cancellationToken) };
             if (contents.MissingFiles > 0)
                 result.Warnings.Add($"It lacks {contents.MissingFiles} of its files, such as that of {contents.Contents.Missing[0]}: {contents.Reason}");
             return result;
@@ -59,8 +67,16 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
 
     private static ByteString BytesOf(ReadOnlySpan<byte> bytes) => ByteString.CopyFrom(bytes);
 
-    private Task<Snapshot> FollowAsync(Stream output, CancellationToken cancellationToken) => ResticOutput.FollowBackupAsync(
-        output, (done, total) => tell(new() { Step = "Copying the site", DoneBytes = done, TotalBytes = total }), cancellationToken);
+    private Task<Snapshot> FollowAsync(Stream output, ProgressWatch watch)
+    {
+        return ResticOutput.FollowBackupAsync(output, NoteProgress, _ => { }, watch.Token);
+
+        void NoteProgress(long doneBytes, long totalBytes)
+        {
+            watch.Note();
+            tell(new() { Step = "Copying the site", DoneBytes = doneBytes, TotalBytes = totalBytes });
+        }
+    }
 
     private async Task<(SiteContents Contents, int MissingFiles, string Reason)> CollectAsync(
         Machines.Flock.Authority.FlockAuthority authority, CancellationToken cancellationToken)

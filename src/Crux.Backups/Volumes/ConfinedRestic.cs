@@ -1,91 +1,95 @@
-using System.Text;
 using Crux.Backups.Repository;
 using Crux.Picket;
-using Crux.Picket.Volumes;
+using Crux.Placement;
 
 namespace Crux.Backups.Volumes;
 
-/// <summary>Runs restic and other programs where they see nothing of the machine's data but the volumes of one instance.</summary>
-/// <param name="volumes">Which they are. It has no command yet.</param>
-internal sealed class ConfinedRestic(VolumeAccess access, Restic restic, VolumeRun volumes)
+/// <summary>Runs restic confined to volumes. It reaches the repository only through the leader.</summary>
+internal sealed class ConfinedRestic(LeaderRelay relay, VolumeJob job)
 {
     /// <summary>Its exit code when it has saved a snapshot without some files.</summary>
     private const int Incomplete = 3;
 
-    /// <summary>A backup that reads nothing for this long is given up.</summary>
-    private static readonly TimeSpan StallLimit = TimeSpan.FromMinutes(10);
+    // The launcher keeps only the ends of standard error, and each line of it matters here.
+    private const string Command = """exec restic --no-cache "$@" 2>&1""";
 
-    /// <param name="mayLackFiles">Whether files may vanish while it runs.</param>
-    public async Task<Snapshot> BackUpAsync(string[] arguments, bool mayLackFiles, Action<long, long> progressed, CancellationToken cancellationToken)
+    /// <summary>Whether this machine's restic restores holes as holes, as from 0.15 on.</summary>
+    public static async Task<bool> WritesHolesAsync(string machine, CancellationToken cancellationToken)
     {
-        using var stall = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        stall.CancelAfter(StallLimit);
-        var saved = new Snapshot();
-        try
-        {
-            var end = await RunResticAsync([.. arguments, "--", .. volumes.Names], FollowAsync, stall.Token);
-            return (end.ExitCode == 0 || (end.ExitCode == Incomplete && mayLackFiles)) && saved.Id.Length > 0
-                ? saved
-                : throw restic.Explain("backup", end.Messages, $"exit code {end.ExitCode}.");
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw restic.Explain("backup", "", $"it made no progress for {StallLimit.TotalMinutes} minutes.");
-        }
+        var help = await new Restic(new(), new(), machine).ReadAsync(["restore", "--help"], TimeSpan.FromSeconds(30), cancellationToken);
+        return help.Contains("--sparse", StringComparison.Ordinal);
+    }
 
-        async Task FollowAsync(Stream output) => saved = await ResticOutput.FollowBackupAsync(output, NoteProgress, stall.Token);
+    /// <summary>Paths that are too long are left out.</summary>
+    /// <param name="filesMayVanish">Whether the instance runs meanwhile.</param>
+    public Task<Snapshot> BackUpAsync(
+        ConfinedShell from, string[] arguments, bool filesMayVanish, Action<long, long> progressed, CancellationToken cancellationToken)
+    {
+        return from.WithinAsync(ConfinedShell.StallLimit, RunAsync, cancellationToken);
 
-        void NoteProgress(long doneBytes, long totalBytes)
+        async Task<Snapshot> RunAsync(ProgressWatch watch)
         {
-            stall.CancelAfter(StallLimit);
-            progressed(doneBytes, totalBytes);
+            var saved = new Snapshot();
+            var errors = new ResticErrors(filesMayVanish);
+            var end = await RunResticAsync(from, [.. arguments, "--", .. from.Volumes.Names], FollowAsync, watch);
+            var isSaved = end.ExitCode == 0 || (end.ExitCode == Incomplete && errors.AreAllExcused);
+            return isSaved && saved.Id.Length > 0 ? saved : throw Explain("backup", from, errors, end);
+
+            async Task FollowAsync(Stream output) => saved = await ResticOutput.FollowBackupAsync(output, NoteProgress, errors.Add, watch.Token);
+
+            void NoteProgress(long doneBytes, long totalBytes)
+            {
+                watch.Note();
+                progressed(doneBytes, totalBytes);
+            }
         }
     }
 
-    /// <summary>Writes a snapshot into the incoming copy, and reads it back.</summary>
-    /// <param name="writesHoles">Whether restic has <c>--sparse</c>, as from 0.15 on.</param>
-    public async Task RestoreAsync(string id, bool writesHoles, CancellationToken cancellationToken)
+    /// <summary>Writes a snapshot into an incoming copy, and reads it back. Paths that are too long are left out.</summary>
+    /// <param name="writesHoles">See <see cref="WritesHolesAsync"/>.</param>
+    public async Task RestoreAsync(ConfinedShell to, string id, bool writesHoles, CancellationToken cancellationToken)
     {
         // Without a lock, because one that the lost site has left behind must not stand in the way.
         string[] arguments = ["restore", id, "--target", ".", "--verify", "--no-lock", "--quiet", .. writesHoles ? ["--sparse"] : (string[])[]];
-        var end = await RunResticAsync(arguments, output => output.CopyToAsync(Stream.Null, cancellationToken), cancellationToken);
-        if (end.ExitCode != 0 || end.Messages.Contains("ignoring error", StringComparison.Ordinal))
-            throw restic.Explain("restore", end.Messages, $"exit code {end.ExitCode}.");
+        var errors = new ResticErrors(filesMayVanish: false);
+        // It downloads nothing while it reads the files back. A repository that stalls is the leader's to notice.
+        var end = await to.WithinAsync(to.SilentLimit, RunAsync, cancellationToken);
+        if (errors.HasUnexcused || (end.ExitCode != 0 && !(end.ExitCode == 1 && errors.AreAllExcused)))
+            throw Explain("restore", to, errors, end);
         // Without holes the content is the same, so a failure only costs room.
         if (!writesHoles)
-            await TryRunAsync(VolumeScripts.DigHoles, writes: true, cancellationToken);
-    }
+            await to.TryRunAsync(VolumeScripts.DigHoles, writes: true, cancellationToken);
 
-    /// <summary>Runs one of the <see cref="VolumeScripts"/>, without network or secrets. Returns its output; null if it has failed.</summary>
-    public async Task<string?> TryRunAsync(string script, bool writes, CancellationToken cancellationToken)
-    {
-        var run = new VolumeRun(volumes) { Command = { VolumeScripts.CommandOf(script, volumes.Names) }, Writes = writes };
-        using var text = new MemoryStream();
-        var end = await RunAsync(run, output => output.CopyToAsync(text, cancellationToken), cancellationToken);
-        return end.ExitCode == 0 ? Encoding.UTF8.GetString(text.ToArray()) : null;
-    }
-
-    private async Task<VolumeRunEnd> RunResticAsync(string[] arguments, Func<Stream, Task> read, CancellationToken cancellationToken)
-    {
-        var repository = restic.Target.Repository;
-        await using var server = TargetRules.UrlOf(repository) is null ? await FolderServer.StartAsync(repository, cancellationToken) : null;
-        var run = new VolumeRun(volumes)
+        Task<VolumeRunEnd> RunAsync(ProgressWatch watch)
         {
-            Command = { Restic.Program, "--no-cache", arguments },
-            Environment = { restic.VariablesFor(server?.Repository) },
+            relay.Received = watch.Note;
+            return RunResticAsync(to, arguments, output => ReadAsync(output, watch.Token), watch);
+        }
+
+        async Task ReadAsync(Stream output, CancellationToken token)
+        {
+            using var reader = new StreamReader(output, leaveOpen: true);
+            while (await reader.ReadLineAsync(token) is { } line)
+                errors.Add(line);
+        }
+    }
+
+    private BackupException Explain(string verb, ConfinedShell shell, ResticErrors errors, VolumeRunEnd end)
+    {
+        var messages = (errors.Messages + end.Messages)
+            .Replace(job.Password, "(secret)", StringComparison.Ordinal)
+            .Replace(job.Token, "(secret)", StringComparison.Ordinal);
+        return new(Restic.Describe(verb, shell.Machine, messages, $"exit code {end.ExitCode}."));
+    }
+
+    private Task<VolumeRunEnd> RunResticAsync(ConfinedShell shell, string[] arguments, Func<Stream, Task> read, ProgressWatch watch)
+    {
+        var run = new VolumeRun(shell.Volumes)
+        {
+            Command = { "sh", "-c", Command, "sh", arguments },
+            Environment = { Restic.VariablesOf(relay.Repository, job.Password) },
             Network = true,
         };
-        var end = await RunAsync(run, read, cancellationToken);
-        if (end.ExitCode != 0 && server?.Problem is { } problem)
-            end.Messages = problem;
-        return end;
-    }
-
-    private async Task<VolumeRunEnd> RunAsync(VolumeRun run, Func<Stream, Task> read, CancellationToken cancellationToken)
-    {
-        await using var process = await access.StartAsync(run, cancellationToken);
-        process.EndInput();
-        await read(process.Stream);
-        return await process.WaitAsync(cancellationToken);
+        return shell.RunAsync(run, input: default, read, watch.Token);
     }
 }

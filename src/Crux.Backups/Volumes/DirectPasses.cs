@@ -1,11 +1,9 @@
-using Crux.Picket.Volumes;
-
 namespace Crux.Backups.Volumes;
 
 /// <summary>Uploads the volumes themselves: most data while the instance runs, and what has changed meanwhile while it is frozen.</summary>
 /// <param name="upload">Takes the step's name, the parent's id and whether files may vanish.</param>
 internal sealed class DirectPasses(
-    ConfinedRestic confined, SnapshotAccess access, TimeProvider time, Func<string, string?, bool, CancellationToken, Task<Snapshot>> upload)
+    ConfinedShell confined, Freezer freezer, Func<string, string?, bool, CancellationToken, Task<Snapshot>> upload)
 {
     /// <summary>File times may be this much behind the clock.</summary>
     public static readonly TimeSpan FileTimeError = TimeSpan.FromSeconds(2);
@@ -17,8 +15,9 @@ internal sealed class DirectPasses(
 
     private static readonly TimeSpan PassPause = 2 * FileTimeError;
 
-    public async Task<Snapshot> RunAsync(string owner, TimeSpan limit, CancellationToken cancellationToken)
+    public async Task<Snapshot> RunAsync(CancellationToken cancellationToken)
     {
+        var time = confined.Time;
         Pass? last = null;
         for (var passes = 1; ; passes++)
         {
@@ -33,14 +32,9 @@ internal sealed class DirectPasses(
             if (passes == MaxRunningPasses || time.GetUtcNow() - began < ShortPass)
                 break;
         }
-        var frozen = time.GetTimestamp();
-        var snapshot = await access.WhileFrozenAsync(
-            owner,
-            limit,
+        return await freezer.RunAsync(
             async token => await upload("Uploading while the instance is frozen", await FindParentAsync(last, token), false, token),
             cancellationToken);
-        snapshot.FrozenMs = Math.Max(1, (long)time.GetElapsedTime(frozen).TotalMilliseconds);
-        return snapshot;
     }
 
     // restic skips a file whose times are as in the parent. One that was written during that pass may have changed again under the same

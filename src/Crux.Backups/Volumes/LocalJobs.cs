@@ -5,7 +5,9 @@ using Crux.Khan.Model;
 using Crux.Node.Systems;
 using Crux.Picket;
 using Crux.Picket.Disks;
+using Crux.Picket.Linux;
 using Crux.Picket.Volumes;
+using Crux.Placement.Dean;
 using Crux.Placement.Operations;
 
 namespace Crux.Backups.Volumes;
@@ -16,8 +18,6 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
 {
     /// <summary>An order that was signed longer ago is refused, so that no node can keep one for later.</summary>
     private static readonly TimeSpan OrderLimit = TimeSpan.FromMinutes(15);
-
-    private static readonly TimeSpan HelpLimit = TimeSpan.FromSeconds(30);
 
     private readonly ConcurrentDictionary<string, bool> _busy = [];
     private readonly IncomingCopies? _copies = node.Get<IPicket>() is PicketSystem picket ? new(picket) : null;
@@ -34,64 +34,80 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
         return new() { Names = { VolumesOf(owner).Select(it => it.Name) }, InUse = new SnapshotAccess(Picket).IsInUse(owner) };
     }
 
-    public Task<JobNews> SnapshotAsync(string owner, Action<JobNews> tell, CancellationToken cancellationToken) => AloneAsync(owner, async () =>
+    public async Task<JobNews> RunAsync(NodeId caller, VolumeJob job, Action<JobNews> tell, CancellationToken cancellationToken)
     {
-        var names = (await InspectAsync(owner, cancellationToken)).Names;
+        // The caller gets the data, and names the password.
+        if (ProctorLink.LeaderOf(node.View.Current) is not { } leader || leader.Id != caller)
+            throw new BackupException($"{node.Facts.Name} follows another leader. Try again.");
+        await targets.DemandAsync(cancellationToken);
         DemandTools();
-        // From the signed list, and not from the leader: it may name a command.
-        var catalog = await new IntentReader(node).ReadCatalogAsync(cancellationToken);
-        var bound = SiteSubjects.BindingsOf(catalog.Intent, owner).Where(it => it.Binding.Created).Select(it => it.Id.Name).ToList();
-        if (bound.Count == 0 || bound.Except(names).Any() || VolumesOf(owner).Any(it => it.IsSealed))
-            throw new BackupException($"A volume of {owner} is missing on {node.Facts.Name}, or is moving. See 'crux volume ls'.");
-        var settings = SiteSubjects.SettingsOf(catalog, owner) ?? SnapshotSettings.Default;
-        var restic = await targets.OpenAsync(cancellationToken);
-        var taker = new SnapshotTaker(node, Picket, _copies!, restic, new() { Owner = owner, Names = { names } }, tell);
-        return await taker.TakeAsync(settings, cancellationToken);
-    });
 
-    public async Task<JobNews> RestoreAsync(ReadOnlyMemory<byte> document, Action<JobNews> tell, CancellationToken cancellationToken)
-    {
-        var (order, signer) = await RestoreOrders.CheckAsync(node, document, cancellationToken);
-        if (!order.NodeId.Span.SequenceEqual(node.Facts.Id.ToArray()))
-            throw new BackupException("The restore is meant for another node.");
-        if ((node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds() - order.SignedUnixMs) > OrderLimit.TotalMilliseconds)
-            throw new BackupException($"By the clock of {node.Facts.Name}, the restore was signed over {OrderLimit.TotalMinutes} minutes ago. Try again.");
-        new BackupReporter(node.Loggers).Restoring(signer, order.Snapshot, order.Owner);
-        return await AloneAsync(order.Owner, async () =>
-        {
-            DemandTools();
-            var restic = await targets.OpenAsync(cancellationToken);
-            var snapshot = RestoreOrders.Find(await restic.ListAsync(cancellationToken), order);
-            await DemandReplaceableAsync(order, snapshot, cancellationToken);
-            await RestoreOrders.AuditAsync(node, document, signer, cancellationToken);
-            tell(new() { Step = $"{BackupKeys.RestoringStep} {DiskText.Size(snapshot.Bytes)} on {node.Facts.Name}" });
-            await WriteAsync(restic, order, snapshot, cancellationToken);
-            return new JobNews { Snapshot = snapshot };
-        });
+        // On a connection of its own, because data that a slow bucket has yet to take would hold up the node's other calls.
+        var separate = node.Peers.OpenSeparate(leader);
+        using var connection = separate.Connection;
+        await using var relay = new LeaderRelay(new(separate.Invoker), job.Token);
+        var restic = new ConfinedRestic(relay, job);
+        return job.HasRestore
+            ? await RestoreAsync(restic, job, tell, cancellationToken)
+            : await AloneAsync(job.Snapshot, () => SnapshotAsync(restic, job.Snapshot, tell, cancellationToken));
     }
 
     public Task DiscardLeftoversAsync(CancellationToken stopping) =>
         _copies?.DiscardLeftoversAsync(node.Clock.Time, stopping) ?? Task.CompletedTask;
 
-    // The present data stays as it is until the copy is complete and verified.
-    private async Task WriteAsync(Restic restic, RestoreOrder order, Snapshot snapshot, CancellationToken cancellationToken)
+    private async Task<JobNews> SnapshotAsync(ConfinedRestic restic, string owner, Action<JobNews> tell, CancellationToken cancellationToken)
     {
-        var access = new VolumeAccess(Picket);
-        var writesHoles = (await restic.ReadAsync(["restore", "--help"], HelpLimit, cancellationToken)).Contains("--sparse", StringComparison.Ordinal);
-        var bytes = writesHoles && snapshot.DiskBytes > 0 ? Math.Min(snapshot.DiskBytes, snapshot.Bytes) : snapshot.Bytes;
-        await _copies!.UseAsync(new() { Owner = order.Owner, Names = { snapshot.Volumes }, Bytes = bytes }, FillAsync, cancellationToken);
+        var names = (await InspectAsync(owner, cancellationToken)).Names;
+        // From the signed list, and not from the leader: it may name a command.
+        var catalog = await new IntentReader(node).ReadCatalogAsync(cancellationToken);
+        var bound = SiteSubjects.BindingsOf(catalog.Intent, owner).Where(it => it.Binding.Created).Select(it => it.Id.Name).ToList();
+        if (bound.Count == 0 || bound.Except(names).Any() || VolumesOf(owner).Any(it => it.IsSealed))
+            throw new BackupException($"A volume of {owner} is missing on {node.Facts.Name}, or is moving. See 'crux volume ls'.");
 
-        async Task<bool> FillAsync(VolumeChange copy)
+        var settings = SiteSubjects.SettingsOf(catalog, owner) ?? SnapshotSettings.Default;
+        var taker = new SnapshotTaker(Picket, _copies!, restic, ShellOn(new() { Owner = owner, Names = { names } }), tell);
+        return await taker.TakeAsync(settings, await targets.GetFlockAsync(cancellationToken), cancellationToken);
+    }
+
+    private async Task<JobNews> RestoreAsync(ConfinedRestic restic, VolumeJob job, Action<JobNews> tell, CancellationToken cancellationToken)
+    {
+        var (order, signer) = await RestoreOrders.CheckAsync(node, job.Restore.Memory, cancellationToken);
+        if (!order.NodeId.Span.SequenceEqual(node.Facts.Id.ToArray()))
+            throw new BackupException("The restore is meant for another node.");
+        if (job.Restored is not { } snapshot || snapshot.Id != order.Snapshot || snapshot.Subject != order.Subject)
+            throw new BackupException("The restore is meant for another snapshot.");
+        if ((node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds() - order.SignedUnixMs) > OrderLimit.TotalMilliseconds)
+            throw new BackupException($"By the clock of {node.Facts.Name}, the restore was signed over {OrderLimit.TotalMinutes} minutes ago. Try again.");
+        new BackupReporter(node.Loggers).Restoring(signer, order.Snapshot, order.Owner);
+
+        return await AloneAsync(order.Owner, async () =>
         {
-            var confined = new ConfinedRestic(access, restic, new() { Owner = order.Owner, Names = { snapshot.Volumes }, Incoming = copy.Id });
-            await confined.RestoreAsync(snapshot.Id, writesHoles, cancellationToken);
-            await access.ChangeAsync(new(copy) { Kind = VolumeChangeKind.Complete }, cancellationToken);
             await DemandReplaceableAsync(order, snapshot, cancellationToken);
+            await RestoreOrders.AuditAsync(node, job.Restore.Memory, signer, cancellationToken);
+            tell(new() { Step = $"{BackupKeys.RestoringStep} {DiskText.Size(snapshot.Bytes)} on {node.Facts.Name}" });
+            return await WriteAsync(restic, order, job, cancellationToken);
+        });
+    }
+
+    // The present data stays as it is until the copy is complete and verified.
+    private async Task<JobNews> WriteAsync(ConfinedRestic restic, RestoreOrder order, VolumeJob job, CancellationToken cancellationToken)
+    {
+        var names = job.Restored.Volumes;
+        var volumes = ShellOn(new() { Owner = order.Owner, Names = { names } });
+        var restorer = new SnapshotRestorer(restic, job, await ConfinedRestic.WritesHolesAsync(node.Facts.Name, cancellationToken));
+        return await _copies!.UseAsync(new() { Owner = order.Owner, Names = { names }, Bytes = restorer.Bytes }, FillAsync, cancellationToken);
+
+        async Task<JobNews> FillAsync(VolumeChange copy)
+        {
+            var result = await restorer.FillAsync(volumes, copy, cancellationToken);
+            await DemandReplaceableAsync(order, job.Restored, cancellationToken);
             var last = order.Overwrites ? VolumeChangeKind.Replace : VolumeChangeKind.Activate;
-            await access.ChangeAsync(new(copy) { Kind = last }, cancellationToken);
-            return true;
+            await volumes.ChangeAsync(new(copy) { Kind = last }, cancellationToken);
+            return result;
         }
     }
+
+    private ConfinedShell ShellOn(VolumeRun volumes) => new(new(Picket), volumes, node.Clock.Time, node.Facts.Name);
 
     private async Task DemandReplaceableAsync(RestoreOrder order, Snapshot snapshot, CancellationToken cancellationToken)
     {
@@ -104,6 +120,8 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
     {
         if (new SnapshotAccess(Picket).IsLauncherTooOld)
             throw new BackupException($"The launcher of {node.Facts.Name} is of an earlier release. Run 'systemctl restart fulcrum-launcher' there.");
+        if (Spawner.FindTool(Restic.Program) is null)
+            throw new BackupException($"restic is missing on {node.Facts.Name}. Run 'apt-get install restic' there.");
     }
 
     private IEnumerable<(string Name, bool IsSealed)> VolumesOf(string owner)

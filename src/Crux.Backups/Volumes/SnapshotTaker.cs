@@ -2,82 +2,96 @@ using System.Globalization;
 using System.Text;
 using Crux.Backups.Repository;
 using Crux.Khan.Model;
-using Crux.Node.Systems;
 using Crux.Picket;
 using Crux.Picket.Volumes;
+using Google.Protobuf;
 
 namespace Crux.Backups.Volumes;
 
 /// <summary>Takes one snapshot of an instance's volumes, through a staging copy if the disk has room for one.</summary>
-internal sealed class SnapshotTaker(
-    NodeContext node, PicketSystem picket, IncomingCopies copies, Restic restic, VolumeRun volumes, Action<JobNews> tell)
+internal sealed class SnapshotTaker(PicketSystem picket, IncomingCopies copies, ConfinedRestic restic, ConfinedShell volumes, Action<JobNews> tell)
 {
     private const int KeptOutputBytes = 300;
 
-    private readonly ConfinedRestic _confined = new(new(picket), restic, volumes);
     private readonly SnapshotAccess _access = new(picket);
+    private readonly string _owner = volumes.Volumes.Owner;
     private readonly JobNews _result = new();
+    private ConfinedShell _volumes = volumes;
     private string[] _command = [];
     private long _addedBytes;
 
-    public async Task<JobNews> TakeAsync(SnapshotSettings settings, CancellationToken cancellationToken)
+    /// <summary>The snapshot has yet to get its receipt from the leader.</summary>
+    /// <param name="flock">See <see cref="Snapshot.Flock"/>.</param>
+    public async Task<JobNews> TakeAsync(SnapshotSettings settings, string flock, CancellationToken cancellationToken)
     {
-        var flock = $"{(await node.Orders.GetAuthorityAsync(cancellationToken)).Lineage}";
-        _command = SnapshotList.DataCommand(volumes.Owner, flock);
-        // First, so that a bucket that is down costs the instance nothing.
-        tell(new() { Step = "Opening the repository" });
-        await restic.ProbeAsync(cancellationToken);
+        _command = SnapshotList.DataCommand(_owner, flock);
         if (settings.Command.Count > 0)
             await RunCommandAsync(settings, cancellationToken);
-        var measured = await _confined.TryRunAsync(VolumeScripts.Measure, writes: false, cancellationToken);
-        var diskBytes = long.TryParse(measured, CultureInfo.InvariantCulture, out var bytes) ? bytes : 0;
-        var snapshot = settings.FreezeLimit == TimeSpan.Zero
-            ? await UploadAsync(_confined, "Uploading", parent: null, mayLackFiles: false, cancellationToken)
-            : await FreezeAndUploadAsync(diskBytes, settings.FreezeLimit, cancellationToken);
-        tell(new() { Step = "Writing the receipt" });
-        var described = new Snapshot(snapshot)
+        var measured = await _volumes.TryRunAsync(VolumeScripts.Measure, writes: false, cancellationToken);
+        _volumes = _volumes with { Bytes = long.TryParse(measured, CultureInfo.InvariantCulture, out var bytes) ? bytes : null };
+
+        TreeSurvey survey;
+        if (settings.FreezeLimit == TimeSpan.Zero)
         {
-            Subject = volumes.Owner,
-            Volumes = { volumes.Names },
-            Flock = flock,
-            Node = node.Facts.Name,
-            AddedBytes = _addedBytes,
-            DiskBytes = diskBytes,
-        };
-        _result.Snapshot = await restic.ConfirmAsync(described, cancellationToken);
+            _result.Snapshot = await UploadAsync(_volumes, "Uploading", parent: null, filesMayVanish: true, cancellationToken);
+            survey = await _volumes.SurveyAsync(cancellationToken);
+        }
+        else
+        {
+            var freezer = new Freezer(_access, _volumes, settings.FreezeLimit, tell);
+            _result.Snapshot = await FreezeAndUploadAsync(freezer, cancellationToken);
+            survey = freezer.Survey!;
+            _result.Snapshot.TreeHash = survey.Hash;
+            _result.Snapshot.FrozenMs = Math.Max(1, (long)freezer.Duration.TotalMilliseconds);
+        }
+        return Describe(survey);
+    }
+
+    private JobNews Describe(TreeSurvey survey)
+    {
+        var snapshot = _result.Snapshot;
+        snapshot.Volumes.AddRange(_volumes.Volumes.Names);
+        snapshot.AddedBytes = _addedBytes;
+        snapshot.DiskBytes = _volumes.Bytes ?? 0;
+        snapshot.MissingFiles = survey.MissingCount;
+        _result.RawLinks = ByteString.CopyFrom(survey.RawLinks.Span);
+        if (survey.FirstMissing is { } missing)
+            _result.Warnings.Insert(0, $"The snapshot of {_owner} lacks {survey.MissingCount} of its entries, and has all others. {missing}");
         return _result;
     }
 
-    private async Task<Snapshot> FreezeAndUploadAsync(long diskBytes, TimeSpan limit, CancellationToken cancellationToken)
+    private async Task<Snapshot> FreezeAndUploadAsync(Freezer freezer, CancellationToken cancellationToken)
     {
         string reason;
         try
         {
-            return await StageAsync(diskBytes, limit, cancellationToken);
+            return await StageAsync(freezer, cancellationToken);
         }
         catch (StagingException problem)
         {
-            reason = $"{node.Facts.Name} could make no staging copy of {volumes.Owner}, so the freeze includes an upload. {problem.Message}";
+            reason = $"{_volumes.Machine} could make no staging copy of {_owner}, so the freeze includes an upload. {problem.Message}";
         }
+
         try
         {
             _result.Warnings.Add(reason);
             var passes = new DirectPasses(
-                _confined, _access, node.Clock.Time, (step, parent, mayLack, token) => UploadAsync(_confined, step, parent, mayLack, token));
-            return await passes.RunAsync(volumes.Owner, limit, cancellationToken);
+                _volumes, freezer, (step, parent, mayVanish, token) => UploadAsync(_volumes, step, parent, mayVanish, token));
+            return await passes.RunAsync(cancellationToken);
         }
-        catch (InstanceRefusedException problem)
+        catch (Exception problem) when (problem is InstanceRefusedException or BackupException)
         {
             throw new BackupException($"{problem.Message} {reason}");
         }
     }
 
-    private async Task<Snapshot> StageAsync(long diskBytes, TimeSpan limit, CancellationToken cancellationToken)
+    private async Task<Snapshot> StageAsync(Freezer freezer, CancellationToken cancellationToken)
     {
         var isCreated = false;
         try
         {
-            return await copies.UseAsync(new() { Owner = volumes.Owner, Names = { volumes.Names }, IsStaging = true }, UseAsync, cancellationToken);
+            var wanted = new VolumeChange { Owner = _owner, Names = { _volumes.Volumes.Names }, IsStaging = true };
+            return await copies.UseAsync(wanted, UseAsync, cancellationToken);
         }
         catch (InstanceRefusedException problem) when (!isCreated)
         {
@@ -88,19 +102,19 @@ internal sealed class SnapshotTaker(
         Task<Snapshot> UseAsync(VolumeChange copy)
         {
             isCreated = true;
-            var ofCopy = new ConfinedRestic(new(picket), restic, new(volumes) { Incoming = copy.Id });
-            return new StagedPasses(picket, copy, node.Clock.Time, tell).RunAsync(
-                diskBytes, limit, token => UploadAsync(ofCopy, "Uploading", parent: null, mayLackFiles: false, token), cancellationToken);
+            return new StagedPasses(_access, _volumes, copy, freezer, tell).RunAsync(
+                token => UploadAsync(_volumes.On(copy), "Uploading", parent: null, filesMayVanish: false, token), cancellationToken);
         }
     }
 
     private async Task<Snapshot> UploadAsync(
-        ConfinedRestic from, string step, string? parent, bool mayLackFiles, CancellationToken cancellationToken)
+        ConfinedShell from, string step, string? parent, bool filesMayVanish, CancellationToken cancellationToken)
     {
         tell(new() { Step = step });
-        var saved = await from.BackUpAsync(
+        var saved = await restic.BackUpAsync(
+            from,
             [.. _command, parent is null ? "--force" : $"--parent={parent}"],
-            mayLackFiles,
+            filesMayVanish,
             // Its first totals are of the few files that it has seen so far.
             (done, total) => tell(new() { Step = step, DoneBytes = done, TotalBytes = done == 0 ? 0 : total }),
             cancellationToken);
@@ -111,7 +125,7 @@ internal sealed class SnapshotTaker(
     private async Task RunCommandAsync(SnapshotSettings settings, CancellationToken cancellationToken)
     {
         tell(new() { Step = "Running 'before snapshot'" });
-        var id = _access.FindRunning(volumes.Owner) ?? throw new BackupException("The instance does not run, so 'before snapshot' can't.");
+        var id = _access.FindRunning(_owner) ?? throw new BackupException("The instance does not run, so 'before snapshot' can't.");
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(settings.CommandLimit);
         byte[] errors = [];

@@ -9,46 +9,47 @@ namespace Crux.Backups.Volumes;
 
 /// <summary>Copies the volumes on their own disk, and uploads that copy. The instance is frozen only for the last local pass.</summary>
 /// <param name="copy">The staging copy, which is empty.</param>
-internal sealed class StagedPasses(PicketSystem picket, VolumeChange copy, TimeProvider time, Action<JobNews> tell)
+internal sealed class StagedPasses(SnapshotAccess access, ConfinedShell volumes, VolumeChange copy, Freezer freezer, Action<JobNews> tell)
 {
     private static readonly TimeSpan RoomPeriod = TimeSpan.FromMilliseconds(100);
 
-    private readonly SnapshotAccess _access = new(picket);
+    private readonly ConfinedShell _copy = volumes.On(copy);
 
     /// <param name="upload">Stores the finished copy.</param>
     /// <exception cref="StagingException">The disk lacks the room, or the copy has failed.</exception>
-    public async Task<Snapshot> RunAsync(
-        long volumeBytes, TimeSpan limit, Func<CancellationToken, Task<Snapshot>> upload, CancellationToken cancellationToken)
+    public async Task<Snapshot> RunAsync(Func<CancellationToken, Task<Snapshot>> upload, CancellationToken cancellationToken)
     {
+        // A copy of unknown size could fill the disk under the instances.
+        var volumeBytes = volumes.Bytes ?? throw new StagingException("The size of the volumes could not be measured.");
         var saved = new Snapshot();
         await Loops.UntilFirstEndsAsync(cancellationToken, CopyAndUploadAsync, WatchRoomAsync);
         return saved;
 
         async Task CopyAndUploadAsync(CancellationToken token)
         {
-            var frozen = await CopyAsync(volumeBytes, limit, token);
+            await _copy.WithinAsync(_copy.SilentLimit, watch => CopyAsync(volumeBytes, watch), token);
+            if ((await _copy.SurveyAsync(token)).Hash != freezer.Survey!.Hash)
+                throw new StagingException("The copy had other names, sizes or links than the volumes.");
             saved = await upload(token);
-            saved.FrozenMs = Math.Max(1, (long)frozen.TotalMilliseconds);
         }
 
         async Task WatchRoomAsync(CancellationToken token)
         {
-            var before = _access.Room.FreeBytes;
+            var before = access.Room.FreeBytes;
             do
-                await Task.Delay(RoomPeriod, time, token);
-            while (_access.Room is var room && (room.FreeBytes >= before || !StagingRules.IsCrowding(room, volumeBytes)));
+                await Task.Delay(RoomPeriod, volumes.Time, token);
+            while (access.Room is var room && (room.FreeBytes >= before || !StagingRules.IsCrowding(room, volumeBytes)));
             throw new StagingException("Its disk was about to fill.");
         }
     }
 
-    // Returns how long the instance was frozen.
-    private async Task<TimeSpan> CopyAsync(long volumeBytes, TimeSpan limit, CancellationToken cancellationToken)
+    private async Task<VolumeRunEnd> CopyAsync(long volumeBytes, ProgressWatch watch)
     {
-        var run = new VolumeRun { Owner = copy.Owner, Names = { copy.Names }, Incoming = copy.Id, WithSource = true };
-        run.Command.AddRange(VolumeScripts.CommandOf(VolumeScripts.Stage, copy.Names));
-        await using var process = await new VolumeAccess(picket).StartAsync(run, cancellationToken);
+        var time = volumes.Time;
+        var cancellationToken = watch.Token;
+        await using var process = await _copy.Access.StartAsync(new(_copy.RunOf(VolumeScripts.Stage)) { WithSource = true }, cancellationToken);
         using var answers = new StreamReader(process.Stream, leaveOpen: true);
-        if (StagingRules.FindLack(_access.Room, volumeBytes, await AskAsync("", cancellationToken) == "clones") is { } lack)
+        if (StagingRules.FindLack(access.Room, volumeBytes, await AskAsync("", cancellationToken) == "clones") is { } lack)
             throw new StagingException(lack);
 
         tell(new() { Step = "Making a staging copy while the instance runs" });
@@ -56,18 +57,16 @@ internal sealed class StagedPasses(PicketSystem picket, VolumeChange copy, TimeP
         {
             var began = time.GetTimestamp();
             await PassAsync("running", cancellationToken);
+            watch.Note();
             var took = time.GetElapsedTime(began);
-            if (!StagingRules.NeedsAnotherPass(passes, took, before))
+            if (!StagingRules.NeedsAnotherPass(passes, took, before, freezer.Limit))
                 break;
             before = took;
         }
-        tell(new() { Step = "Finishing the staging copy while the instance is frozen" });
-        var frozenAt = time.GetTimestamp();
-        await _access.WhileFrozenAsync(copy.Owner, limit, token => PassAsync("frozen", token), cancellationToken);
-        var frozen = time.GetElapsedTime(frozenAt);
+        watch.Allow(_copy.SilentLimit + freezer.Limit);
+        await freezer.RunAsync(token => PassAsync("frozen", token), cancellationToken);
         process.EndInput();
-        await process.WaitAsync(cancellationToken);
-        return frozen;
+        return await process.WaitAsync(cancellationToken);
 
         Task<string> PassAsync(string state, CancellationToken token) =>
             AskAsync($"{state} {(time.GetUtcNow() - DirectPasses.FileTimeError).ToUnixTimeSeconds()}\n", token);

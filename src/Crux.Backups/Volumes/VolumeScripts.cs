@@ -12,8 +12,14 @@ internal static class VolumeScripts
         sync -f "$@"
         """;
 
-    /// <summary>Prints the bytes that the volumes take on disk.</summary>
-    public const string Measure = """du -scB1 "$@" | tail -n 1 | cut -f 1""";
+    /// <summary>Prints the bytes that the volumes take on disk. It fails if anything was left out but files that have vanished.</summary>
+    public const string Measure = """
+        export LC_ALL=C
+        report=$(du -scB1 "$@" 2>&1 | grep -v '^[0-9]*\s\./\|: No such file or directory$')
+        total=${report%?total}
+        case $total in '' | *[!0-9]*) exit 1 ;; esac
+        echo "$total"
+        """;
 
     /// <summary>
     /// Keeps the working folder a copy of <c>$SOURCE</c>. It first prints "clones" or "copies". For each line "running TIME" or
@@ -22,6 +28,7 @@ internal static class VolumeScripts
     /// <remarks>
     /// A program can set a file's size and time back, but not its inode and its ctime. So a pass deletes all but the files for which
     /// those are as before the last pass, and <c>cp</c> adds what is missing. Size and time must match too, because a copy may have failed.
+    /// Paths that are too long are left out, and a <see cref="TreeSurvey"/> names them.
     /// </remarks>
     public const string Stage = $$"""
         set -e
@@ -46,7 +53,9 @@ internal static class VolumeScripts
           xargs -0 -r rm -rf -- <"$work/paths"
           cd "$SOURCE"
           if [ "$state" = frozen ]; then
-            cp -a -u --remove-destination -t "$copy" "$@"
+            cp -a -u --remove-destination -t "$copy" "$@" 2>"$work/errors" || {
+              [ $? = 1 ] && [ -s "$work/errors" ] && ! grep -v ': File name too long$' "$work/errors" >&2 || exit 1
+            }
           else
             cp -a -u --remove-destination -t "$copy" "$@" 2>/dev/null || true
           fi
@@ -63,6 +72,19 @@ internal static class VolumeScripts
             fallocate --dig-holes "$file" || true
             touch -m -d "@$time" "$file"
           done' sh {} +
+        """;
+
+    /// <summary>Reads <see cref="JobNews.RawLinks"/>, and gives each of those links its target. Owners and times stay.</summary>
+    public const string MendLinks = """
+        xargs -0 -r -n 2 sh -ec '
+          [ -L "$1" ] || exit 0
+          folder=${1%/*}
+          owner=$(stat -c %u:%g "$1") time=$(stat -c %.9Y "$1") folder_time=$(stat -c %.9Y "$folder")
+          rm "$1"
+          ln -sT -- "$2" "$1"
+          chown -h "$owner" "$1"
+          touch -h -m -d "@$time" "$1"
+          touch -m -d "@$folder_time" "$folder"' sh
         """;
 
     /// <summary>Gives a new ctime to each file that has changed after a time.</summary>

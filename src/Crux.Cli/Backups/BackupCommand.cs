@@ -12,7 +12,7 @@ internal static class BackupCommand
 {
     public static Command Create(Terminal terminal, GlobalOptions options)
     {
-        var now = new TaughtCommand("now", "Takes a snapshot of each volume that has a schedule, and then of the site.")
+        var now = new TaughtCommand("now", "Takes a snapshot of all data, and then of the site. They stay until 'crux backup rm'.")
         {
             Examples = [("crux backup now", "exits with 1 if any of them fails")],
         };
@@ -61,6 +61,8 @@ internal static class BackupCommand
         var state = await client.GetStateAsync();
         if (state.Target is null)
             throw new Failure(ExitCode.Refused, "No backup target is set. Run 'crux backup target set URL'.");
+        if (state.IsUnclaimed)
+            throw new Failure(ExitCode.Refused, $"{ClaimRules.Unclaimed} {ClaimRules.Advice}");
         var (taken, failures) = (new List<Snapshot>(), new List<string>());
         foreach (var part in state.Parts.Where(part => part.Schedule.Length > 0))
         {
@@ -76,7 +78,7 @@ internal static class BackupCommand
         BackupText.AnswerWith(client.Run, taken);
         failures.ForEach(client.Run.Warn);
         if (state.Parts.Where(part => part.State != PartStates.Unwanted && part.Schedule.Length == 0).Select(it => it.Subject).ToList() is [_, ..] left)
-            client.Run.Warn($"Left out, because no 'snapshot' line has them: {Files.FilesCommand.Brief(left)}. 'crux volume snapshot' takes one.");
+            client.Run.Warn($"Left out, because no list has their services: {Files.FilesCommand.Brief(left)}. 'crux volume snapshot' takes one.");
         return failures.Count == 0 && taken.TrueForAll(it => it.MissingFiles == 0) ? ExitCode.Ok : ExitCode.No;
     }
 

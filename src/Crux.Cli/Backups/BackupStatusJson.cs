@@ -5,10 +5,11 @@ namespace Crux.Cli.Backups;
 
 /// <summary>The answer of <c>crux backup status</c>.</summary>
 [AnswerOf("backup status")]
-internal sealed record BackupStatusJson(string? Repository, string? Verified, IReadOnlyList<BackupStatusJson.Part> Parts)
+internal sealed record BackupStatusJson(string? Repository, bool Unclaimed, string? Verified, IReadOnlyList<BackupStatusJson.Part> Parts)
 {
     public static BackupStatusJson Of(BackupState state) => new(
         state.Target?.Repository,
+        state.IsUnclaimed,
         TimeOf(state.VerifiedUnixMs),
         [
             .. state.Parts.Select(it => new Part(

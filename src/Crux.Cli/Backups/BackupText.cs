@@ -23,7 +23,7 @@ internal static class BackupText
         () => new SnapshotsJson(snapshots.ConvertAll(SnapshotJson.Of)),
         terminal =>
         {
-            var table = new TextTable("ID", "OF", "VOLUMES", "TAKEN", "AGE", "SIZE", "ADDED", "FROZEN", "NODE");
+            var table = new TextTable("ID", "OF", "VOLUMES", "TAKEN", "AGE", "SIZE", "ADDED", "FROZEN", "NODE", "BY");
             foreach (var it in snapshots)
             {
                 table.Add(
@@ -35,7 +35,8 @@ internal static class BackupText
                     DiskText.Size(it.Bytes),
                     DiskText.Size(it.AddedBytes),
                     it.FrozenMs == 0 ? "-" : SpanText.Brief(TimeSpan.FromMilliseconds(it.FrozenMs)),
-                    it.Node);
+                    it.Node,
+                    it.IsManual ? "hand" : it.IsExtra ? "extra" : "schedule");
             }
             if (snapshots.Count == 0)
                 terminal.Out.WriteLine("There is no snapshot.");

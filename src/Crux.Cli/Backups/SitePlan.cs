@@ -1,4 +1,5 @@
 using Crux.Backups;
+using Crux.Backups.Repository;
 using Crux.Backups.Sites;
 using MemberInfo = Crux.Protos.MemberInfo;
 
@@ -26,7 +27,8 @@ internal sealed class SitePlan
                 site.Assigned.FirstOrDefault(it => it.Name == name).Id))
                 .Where(it => it.Attributes.Count > 0 || it.AssignedId is not null),
         ];
-        Volumes = [.. site.Owners.Select(it => (it.Owner, snapshots.LastOrDefault(snapshot => snapshot.Subject == it.Owner), homes[it.Node]))];
+        var bySubject = snapshots.ToLookup(snapshot => snapshot.Subject);
+        Volumes = [.. site.Owners.Select(it => (it.Owner, SnapshotList.NewestOf(bySubject[it.Owner], site.Snapshot.Flock), homes[it.Node]))];
     }
 
     public SiteBackup Site { get; }

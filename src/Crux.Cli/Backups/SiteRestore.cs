@@ -1,6 +1,7 @@
 using System.Formats.Tar;
 using Crux.Backups;
 using Crux.Backups.Repository;
+using Crux.Backups.Rules;
 using Crux.Backups.Sites;
 using Crux.Cli.Files;
 using Crux.Cli.Info;
@@ -108,7 +109,10 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
         if (!Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(ExportPath!))))
             throw new Failure(ExitCode.Refused, $"The folder of {ExportPath} does not exist. Create it first.");
         using var root = OperatorOrders.Read(keyPath);
-        var (_, site) = await OpenAsync(root, _ => true, cancellationToken);
+        var (all, site) = await OpenAsync(root, _ => true, cancellationToken);
+        var newest = all.Last(it => it.Subject == BackupKeys.Site);
+        if (newest.UnixMs > site.Snapshot.UnixMs)
+            run.Warn(LimitAccess(site, await TryReadProvenAsync(newest, root, cancellationToken), root));
         DurableFile.Create(ExportPath!, BackupCodec.Write(site.Info));
         var text = $"Wrote the group info of {BackupText.Describe(site.Snapshot)} to {ExportPath}.";
         run.Answer(() => new SiteRestoreJson(SnapshotJson.Of(site.Snapshot), [text], false), screen => screen.Out.WriteLine(text));
@@ -137,13 +141,10 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
         var isOlder = newest.UnixMs > site.Snapshot.UnixMs;
         var usable = all.Where(it => (SnapshotId is null && !isOlder) || it.UnixMs <= site.Snapshot.UnixMs).ToList();
         var authority = SiteAuthority.Of(site.Contents, root.PublicKey);
-        var later = isOlder ? await TryReadAuthorityAsync(newest, root, token) : null;
-        _plan = new(site, later is null ? authority : authority.LimitedBy(later), usable, [.. members])
-        {
-            Caveat = !isOlder ? null
-                : later is null ? "The site's newest snapshot can't be used, so all keys and nodes that were revoked after this one are valid again."
-                : "Operators, nodes and keys of services that were revoked later stay revoked. S3 keys and operators of hordes are valid again.",
-        };
+        var later = isOlder ? await TryReadProvenAsync(newest, root, token) : null;
+        if (later is not null)
+            authority = authority.LimitedBy(SiteAuthority.Of(later.Contents, root.PublicKey));
+        _plan = new(site, authority, usable, [.. members]) { Caveat = isOlder ? LimitAccess(site, later, root) : null };
         if (members.FirstOrDefault(member => _plan.Authority.ShutOut.ContainsKey(NodeId.Read(member.NodeId.Span))) is { } barred)
             throw new Failure(ExitCode.Refused, $"The site had shut {barred.Name} out. Revoke it here too, or give it a new identity.");
         foreach (var line in run.IsJson ? [] : _plan.Describe())
@@ -155,12 +156,23 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
         await FindUnfinishedAsync(client);
     }
 
-    private async Task<SiteAuthority?> TryReadAuthorityAsync(Snapshot snapshot, OperatorKey root, CancellationToken cancellationToken)
+    /// <summary>Takes out of an older snapshot's group info what the newest has shut out, and says what that means.</summary>
+    private static string LimitAccess(SiteBackup site, SiteBackup? newest, OperatorKey root)
+    {
+        if (newest is null)
+            return "The site's newest snapshot can't be used, so all keys and nodes that were revoked after this one are valid again.";
+
+        var operators = SiteAuthority.Of(newest.Contents, root.PublicKey).Operators;
+        var limited = new RestoredAccess(root, operators).Limit(site.Info, newest.Info.Items, newest.Info.Revision);
+        return $"Operators, nodes and keys that were revoked later stay revoked. {limited}".TrimEnd();
+    }
+
+    private async Task<SiteBackup?> TryReadProvenAsync(Snapshot snapshot, OperatorKey root, CancellationToken cancellationToken)
     {
         try
         {
-            var authority = SiteAuthority.Of((await SiteBackup.ReadAsync(_restic, snapshot, cancellationToken)).Contents, root.PublicKey);
-            return authority.IsProven ? authority : null;
+            var site = await SiteBackup.ReadAsync(_restic, snapshot, cancellationToken);
+            return SiteAuthority.Of(site.Contents, root.PublicKey).IsProven ? site : null;
         }
         catch (Exception problem) when (problem is BackupException or Failure)
         {
@@ -251,7 +263,10 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
         // Once more, because the files may have taken hours.
         await FindUnfinishedAsync(client);
         var present = await new Store.Wire.Info.InfoClient(client.Node.Invoker).ListAllAsync("", MusterLookup.Within(client.Node, client.Cancellation));
-        var locked = await InfoBackupCommands.RestoreHeldAsync(run, client.Node, root, _plan.Site.ForNewNodes(present.Items), client.Cancellation);
+        var info = _plan.Site.ForNewNodes(present.Items);
+        // This may be a trial, while the site itself goes on writing to the target.
+        ClaimRules.Withdraw(info, present.Items, flock: "");
+        var locked = await InfoBackupCommands.RestoreHeldAsync(run, client.Node, root, info, client.Cancellation);
         run.Warn(locked);
         _hasFailed |= locked.Length > 0;
     }
@@ -299,7 +314,8 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
         {
             try
             {
-                await client.RestoreAsync(root, new() { Snapshot = snapshot!.Id, Subject = owner, Owner = owner, NodeId = node.NodeId, IsLost = true }, owner);
+                var order = new RestoreOrder { Snapshot = snapshot!.Id, Subject = owner, Owner = owner, NodeId = node.NodeId, IsLost = true };
+                _hasFailed |= (await client.RestoreAsync(root, order, owner)).IsPartial;
             }
             catch (RpcException problem) when (problem.StatusCode == StatusCode.FailedPrecondition)
             {
@@ -308,8 +324,8 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
             }
         }
         run.Answer(() => JsonOf(!_hasFailed), screen => screen.Out.WriteLine(_hasFailed ? "The site is restored in part." : "The site is restored."));
-        run.Warn("Proctor is on hold: services start, and jobs and backups wait. See 'crux hold', and then run 'crux hold release'. "
-            + "If this is only a trial, run 'crux backup target rm' first.");
+        run.Warn("Proctor is on hold: services start, and jobs wait. See 'crux hold', and then run 'crux hold release'.");
+        run.Warn($"{ClaimRules.Unclaimed} {ClaimRules.Advice}");
     }
 
     private SiteRestoreJson JsonOf(bool isRestored) => new(SnapshotJson.Of(_plan.Site.Snapshot), [.. _plan.Describe()], isRestored);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Crux.Backups.Repository;
+using Crux.Backups.Rules;
 using Crux.Cli.Info;
 using Crux.Cli.Manifests;
 using Crux.Khan.Model;
@@ -18,14 +19,18 @@ internal static class TargetCommand
     {
         var remove = new TaughtCommand("rm", "Stops all backups, and deletes the bucket's keys from the flock. The bucket stays as it is.")
         {
-            Examples = [("crux backup target rm", "after a trial restore, before 'crux hold release'")],
+            Examples = [("crux backup target rm", "until a target is set again")],
         }.ForBackups(terminal, options, async client =>
         {
             await client.RunAsync(new() { RemoveTarget = true });
             client.Run.Answer(() => new TargetJson(null), screen => screen.Out.WriteLine("No backup target is set."));
             return ExitCode.Ok;
         });
-        return new TaughtCommand("target", "Says where backups go.") { CreateSet(terminal, options), remove };
+        var claim = new TaughtCommand("claim", "Lets a restored site write to the target. Until then it only reads it.")
+        {
+            Examples = [("crux backup target claim", "when this flock replaces the original, and not for a trial")],
+        }.ForBackups(terminal, options, ClaimAsync);
+        return new TaughtCommand("target", "Says where backups go.") { CreateSet(terminal, options), claim, remove };
     }
 
     public static Command CreatePassword(Terminal terminal, GlobalOptions options)
@@ -42,6 +47,25 @@ internal static class TargetCommand
         return command;
     }
 
+    private static async Task<int> ClaimAsync(BackupClient client)
+    {
+        await client.RunAsync(new() { ClaimTarget = true });
+        return await AnswerAsync(client);
+    }
+
+    private static async Task<int> AnswerAsync(BackupClient client)
+    {
+        var state = await client.GetStateAsync();
+        var repository = state.Target?.Repository;
+        var text = state.IsUnclaimed
+            ? $"{repository} has the backups of another flock."
+            : $"Backups go to {repository}. Take the first with 'crux backup now'.";
+        client.Run.Answer(() => new TargetJson(repository), screen => screen.Out.WriteLine(text));
+        if (state.IsUnclaimed)
+            client.Run.Warn($"{ClaimRules.Unclaimed} {ClaimRules.Advice}");
+        return ExitCode.Ok;
+    }
+
     private static int Print(CommandRun run, string keyPath)
     {
         using var root = OperatorOrders.Read(keyPath);
@@ -53,10 +77,10 @@ internal static class TargetCommand
     private static Command CreateSet(Terminal terminal, GlobalOptions options)
     {
         var place = new TargetOptions();
-        var every = new Option<string>("--every") { Description = "When the site is backed up", HelpName = "CRON", DefaultValueFactory = _ => DefaultSchedule };
+        var every = new Option<string>("--every") { Description = "When the site and its data are backed up", HelpName = "CRON", DefaultValueFactory = _ => DefaultSchedule };
         var zone = new Option<string>("--zone") { Description = "The time zone of --every", HelpName = "NAME", DefaultValueFactory = _ => "UTC" };
-        var keep = new Option<int>("--keep") { Description = "How many snapshots of the site stay", HelpName = "N", DefaultValueFactory = _ => DefaultKeep };
-        return new TaughtCommand("set", "Sets the bucket or directory of all backups, and the site's schedule. Needs the root key.")
+        var keep = new Option<int>("--keep") { Description = "How many scheduled snapshots of each stay", HelpName = "N", DefaultValueFactory = _ => DefaultKeep };
+        return new TaughtCommand("set", "Sets the bucket or directory of all backups, and their schedule. Needs the root key.")
         {
             Arguments = { place.Url },
             Options = { place.Region, every, zone, keep },
@@ -81,10 +105,7 @@ internal static class TargetCommand
             target.Zone = schedule.Zone;
             target.Keep = parsed.GetValue(keep);
             await TargetOptions.SetAsync(client, root, target, secrets);
-            client.Run.Answer(
-                () => new TargetJson(target.Repository),
-                screen => screen.Out.WriteLine($"Backups go to {target.Repository}. Take the first with 'crux backup now'."));
-            return ExitCode.Ok;
+            return await AnswerAsync(client);
         });
     }
 }

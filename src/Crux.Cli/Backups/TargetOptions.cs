@@ -14,7 +14,7 @@ internal sealed class TargetOptions
     private const int MaxKeyLength = 1_024;
 
     public Argument<string> Url { get; } =
-        UnsetVariable.Refuse(new Argument<string>("URL") { Description = "https://HOST/BUCKET[/PREFIX], or a directory that all nodes share" });
+        UnsetVariable.Refuse(new Argument<string>("URL") { Description = "https://HOST/BUCKET[/PREFIX], or a directory that the voters share" });
 
     public Option<string?> Region { get; } = new("--region") { Description = "The bucket's region, if it needs one", HelpName = "NAME" };
 

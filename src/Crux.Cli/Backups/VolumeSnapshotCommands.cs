@@ -21,7 +21,11 @@ internal static class VolumeSnapshotCommands
             Arguments = { volume },
             Examples = [("crux volume snapshot db1.0.data", "before a risky change")],
         }.ForBackups(terminal, options, async client =>
-            BackupCommand.Answer(client, [(await client.RunAsync(new() { Snapshot = OwnerOf(client.Run.Parsed.GetValue(volume)!) })).Snapshot]));
+        {
+            var taken = (await client.RunAsync(new() { Snapshot = OwnerOf(client.Run.Parsed.GetValue(volume)!) })).Snapshot;
+            BackupText.AnswerWith(client.Run, [taken]);
+            return taken.MissingFiles == 0 ? ExitCode.Ok : ExitCode.No;
+        });
 
         var filter = VolumeArgument();
         filter.Arity = ArgumentArity.ZeroOrOne;
@@ -47,7 +51,7 @@ internal static class VolumeSnapshotCommands
     private static Command CreateRestore(Terminal terminal, GlobalOptions options)
     {
         var volume = VolumeArgument();
-        var id = UnsetVariable.Refuse(new Option<string?>("--snapshot") { Description = "Its id. Default: the newest", HelpName = "ID" });
+        var id = UnsetVariable.Refuse(new Option<string?>("--snapshot") { Description = "Its id. Default: the newest of this flock", HelpName = "ID" });
         var to = UnsetVariable.Refuse(new Option<string?>("--to") { Description = "The node. Default: the one that has the volume", HelpName = "NODE" });
         var name = UnsetVariable.Refuse(new Option<string?>("--as") { Description = "Give the data to another instance", HelpName = "API.INDEX" });
         var lost = new Option<bool>("--lost") { Description = "The node that has the volume is gone for good" };
@@ -68,8 +72,9 @@ internal static class VolumeSnapshotCommands
             var (subject, owner) = (OwnerOf(parsed.GetValue(volume)!), OwnerOf(parsed.GetValue(name) ?? parsed.GetValue(volume)!));
             using var key = OperatorOrders.Read(parsed.GetValue(options.OperatorKey)!);
             await client.GetFlockIdAsync();
-            var node = await ChooseNodeAsync(client, parsed.GetValue(to), owner, subject);
-            var snapshot = Choose(await client.ListAsync(subject), subject, parsed.GetValue(id));
+            var state = await client.GetStateAsync();
+            var node = await ChooseNodeAsync(client, state, parsed.GetValue(to), owner, subject);
+            var snapshot = Choose(client.Run, await client.ListAsync(subject), subject, parsed.GetValue(id), state.Flock);
             var order = new RestoreOrder
             {
                 Snapshot = snapshot.Id,
@@ -79,9 +84,10 @@ internal static class VolumeSnapshotCommands
                 Overwrites = parsed.GetValue(overwrite),
                 IsLost = parsed.GetValue(lost),
             };
+            JobNews result;
             try
             {
-                await client.RestoreAsync(key, order);
+                result = await client.RestoreAsync(key, order);
             }
             catch (Exception) when (client.Cancellation.IsCancellationRequested)
             {
@@ -95,7 +101,7 @@ internal static class VolumeSnapshotCommands
             client.Run.Answer(
                 () => new SnapshotsJson([SnapshotJson.Of(snapshot)]),
                 screen => screen.Out.WriteLine(new Cell($"Restored {BackupText.Describe(snapshot)} as {owner} on {node.Name}.").Text));
-            return ExitCode.Ok;
+            return result.IsPartial ? ExitCode.No : ExitCode.Ok;
         });
     }
 
@@ -111,11 +117,17 @@ internal static class VolumeSnapshotCommands
             : "No data was deleted, and only a complete copy becomes a volume. "
                 + $"See 'crux volume ls', and repeat this command unless it lists the volumes of {owner} on {node} as in-use or unused.");
 
-    private static Snapshot Choose(List<Snapshot> snapshots, string subject, string? id) =>
-        snapshots.FindLast(it => id is null || SnapshotList.HasId(it, id))
-        ?? throw new Failure(ExitCode.No, $"{subject} has no {(id is null ? "" : "such ")}snapshot. See 'crux volume snapshots'.");
+    private static Snapshot Choose(CommandRun run, List<Snapshot> snapshots, string subject, string? id, string flock)
+    {
+        var chosen = SnapshotList.NewestOf(snapshots.Where(it => id is null || SnapshotList.HasId(it, id)), flock)
+            ?? throw new Failure(ExitCode.No, $"{subject} has no {(id is null ? "" : "such ")}snapshot. See 'crux volume snapshots'.");
+        if (id is null && chosen != snapshots[^1])
+            run.Warn($"Another flock has taken a newer one, {BackupText.Describe(snapshots[^1])}. --snapshot chooses that.");
+        return chosen;
+    }
 
-    private static async Task<(ByteString Id, string Name)> ChooseNodeAsync(BackupClient client, string? named, string owner, string subject)
+    private static async Task<(ByteString Id, string Name)> ChooseNodeAsync(
+        BackupClient client, BackupState state, string? named, string owner, string subject)
     {
         if (named is not null)
         {
@@ -124,7 +136,7 @@ internal static class VolumeSnapshotCommands
                 ? (member.NodeId, member.Name)
                 : throw new Failure(ExitCode.Refused, $"'{named}' is not the name or the id of one reachable node. See 'crux members'.");
         }
-        var parts = (await client.GetStateAsync()).Parts;
+        var parts = state.Parts;
         return (parts.FirstOrDefault(it => it.Subject == owner) ?? parts.FirstOrDefault(it => it.Subject == subject)) is { NodeIsAway: false } home
             ? (home.NodeId, home.Node)
             : throw new Failure(ExitCode.Usage, $"No reachable node has the volumes of {owner}. Name a node with --to.");

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Command = System.CommandLine.Command;
+using Crux.Backups.Rules;
 using Crux.Cli.Files;
 using Crux.Cli.Manifests;
 using Crux.Cli.Text;
@@ -9,7 +11,6 @@ using Crux.Store.Recovery;
 using Crux.Store.Wire;
 using Google.Protobuf;
 using Grpc.Core;
-using Command = System.CommandLine.Command;
 
 namespace Crux.Cli.Info;
 
@@ -37,14 +38,21 @@ internal static class InfoBackupCommands
     {
         var file = UnsetVariable.Refuse(new Argument<string>("FILE") { Description = "A file from 'crux info backup'" });
         var force = new Option<bool>("--force") { Description = "Also if the store still works; what was written since the backup is lost" };
-        var hold = new Option<bool>("--hold") { Description = "Stop nothing and run no job until 'crux hold release'" };
+        var hold = new Option<bool>("--hold") { Description = "Stop nothing and run no job until 'crux hold release'. The default" };
+        var noHold = new Option<bool>("--no-hold") { Description = "Run the backup's lists and unfinished jobs at once, and stop all else" };
         return new TaughtCommand("restore", "Replaces group info with a backup. Needs the root key, and no keeper.")
         {
             Arguments = { file },
-            Options = { force, hold },
-            Examples = [("crux info backup rest.backup --salvage", "first, if any keeper is left"), ("crux info restore rest.backup --hold", "a new store; then see 'crux hold'")],
-        }.Signing(options).Connecting(
-            terminal, options, (run, node, stop) => RestoreAsync(run, node, run.Parsed.GetValue(file)!, run.Parsed.GetValue(options.OperatorKey)!, run.Parsed.GetValue(force), run.Parsed.GetValue(hold), stop));
+            Options = { force, hold, noHold },
+            Examples = [("crux info backup rest.backup --salvage", "first, if any keeper is left"), ("crux info restore rest.backup", "a new store; then see 'crux hold'")],
+        }.Signing(options).Connecting(terminal, options, (run, node, stop) =>
+        {
+            var parsed = run.Parsed;
+            if (parsed.GetValue(hold) && parsed.GetValue(noHold))
+                throw new Failure(ExitCode.Usage, "--hold and --no-hold exclude each other. Leave one out.");
+            var keyPath = parsed.GetValue(options.OperatorKey)!;
+            return RestoreAsync(run, node, parsed.GetValue(file)!, keyPath, parsed.GetValue(force), !parsed.GetValue(noHold), stop);
+        });
     }
 
     /// <summary>Replaces the store, with a hold. Returns a warning, which is empty if all secrets are usable.</summary>
@@ -118,6 +126,9 @@ internal static class InfoBackupCommands
                 $"Group info works, and is at revision {present.Revision}. The backup is from {Words.At(backup.TakenUnixMs)}, at revision {backup.Revision}. Add --force to replace the store with it.");
         }
         var restored = backup.Clone();
+        var known = await PresentInfo.ReadAsync(node, cancellationToken);
+        var limited = new RestoredAccess(root, OperatorOrders.RosterOf(flock)).Limit(restored, known.Items, known.Revision);
+        var isUnclaimed = ClaimRules.Withdraw(restored, known.IsWhole ? known.Items : null, Words.Hex(flock.Lineage));
         if (holds)
         {
             await RestoreReview.DemandHoldSupportAsync(node, cancellationToken);
@@ -136,6 +147,11 @@ internal static class InfoBackupCommands
             () => JsonOf(path, backup, revision),
             screen => screen.Out.WriteLine($"Restored {CountOf(backup)} from {Words.At(backup.TakenUnixMs)}. Revisions continue from {revision}."));
         run.Warn(locked);
+        run.Warn(limited ?? "");
+        if (!known.IsWhole)
+            run.Warn("No keeper answered, so keys and permissions that were removed after the backup may be valid again. Remove them once more.");
+        if (isUnclaimed)
+            run.Warn($"{ClaimRules.Unclaimed} {ClaimRules.Advice}");
         run.Warn(holds ? "Proctor is on hold. 'crux hold' shows what a release would do, and 'crux hold release' does it." : "");
         if (await InfoKeeperCommands.WaitAsync(run, node, status => !status.Changing, cancellationToken) is not { Keepers.Count: not 1 })
             run.Warn("The store is on fewer than 3 nodes so far, so keep the backup. See 'crux info status'.");

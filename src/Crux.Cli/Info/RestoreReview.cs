@@ -33,7 +33,7 @@ internal static class RestoreReview
         var effects = ListEffects(new BackupContents(backup), await ReadStateAsync(run, node, cancellationToken)).ToList();
         if (effects.Count == 0)
             return;
-        effects.Add("With --hold, nothing changes until you have seen the difference in 'crux hold'.");
+        effects.Add("Without --no-hold, nothing changes until you have seen the difference in 'crux hold'.");
         // Now, and not with the answer: a script's log must have it even if the restore is cut short.
         foreach (var effect in effects)
             Paragraph.Write(run.Terminal.Error, run.Terminal, new Cell("!", Tone.Warn), effect);
@@ -44,7 +44,7 @@ internal static class RestoreReview
         using var input = new StreamReader(run.Terminal.OpenInput());
         var answer = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(cancellationToken);
         if (answer?.Trim().ToLowerInvariant() is not ("y" or "yes"))
-            throw new Failure(ExitCode.No, "Nothing was restored. Add --hold to restore without stopping anything.");
+            throw new Failure(ExitCode.No, "Nothing was restored. Leave out --no-hold to restore without stopping anything.");
     }
 
     internal static IEnumerable<string> ListEffects(BackupContents backup, PlacementState state)

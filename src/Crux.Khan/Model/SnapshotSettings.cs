@@ -6,7 +6,7 @@ public sealed record SnapshotSettings
     /// <summary>That of a block without those lines.</summary>
     public static SnapshotSettings Default { get; } = new();
 
-    /// <summary>Null if snapshots are only taken on request.</summary>
+    /// <summary>Null for that of the backup target.</summary>
     public Schedule? Schedule { get; init; }
 
     /// <summary>How many snapshots of each instance stay; 0 for all.</summary>
@@ -16,7 +16,8 @@ public sealed record SnapshotSettings
     public bool IsUnwanted { get; init; }
 
     /// <summary>How long the instance may be frozen. With zero it is not frozen.</summary>
-    public TimeSpan FreezeLimit { get; init; } = TimeSpan.FromMinutes(1);
+    /// <remarks>The default is short, because nobody has asked for that snapshot.</remarks>
+    public TimeSpan FreezeLimit { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Runs inside the instance before each snapshot; empty for none.</summary>
     public IReadOnlyList<string> Command { get; init; } = [];

@@ -9,17 +9,20 @@ internal sealed class SnapshotParser(TokenReader tokens, ValueParser values)
     private const string RuleExample = "snapshot every \"0 3 * * *\" keep 14";
     private const string CommandExample = "before snapshot \"./dump.sh\" within 10m";
 
+    /// <summary>For a line that names no limit.</summary>
+    private static readonly TimeSpan StatedFreezeLimit = TimeSpan.FromMinutes(1);
+
     public ProgramSettings ReadRule(ProgramSettings program)
     {
         if (tokens.TryTake("never"))
-            return program with { Snapshots = program.Snapshots with { IsUnwanted = true } };
+            return program with { Snapshots = program.Snapshots with { IsUnwanted = true, FreezeLimit = StatedFreezeLimit } };
+        if (tokens.TryTake("freeze"))
+            return program with { Snapshots = program.Snapshots with { FreezeLimit = FreezeLimit() } };
         tokens.Expect("every", RuleExample);
         var schedule = Schedule();
         tokens.Expect("keep", RuleExample);
         var keep = values.Whole(1, MaxKeep, "a number of snapshots", RuleExample);
-        var freezeLimit = !tokens.TryTake("freeze") ? program.Snapshots.FreezeLimit
-            : tokens.TryTake("never") ? TimeSpan.Zero
-            : values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), "from 1s to 1h");
+        var freezeLimit = tokens.TryTake("freeze") ? FreezeLimit() : StatedFreezeLimit;
         return program with { Snapshots = program.Snapshots with { Schedule = schedule, Keep = keep, FreezeLimit = freezeLimit } };
     }
 
@@ -51,6 +54,9 @@ internal sealed class SnapshotParser(TokenReader tokens, ValueParser values)
         else if (snapshots.FreezeLimit == TimeSpan.Zero && snapshots.Command.Count == 0)
             tokens.Report(block, "With 'freeze never', only what 'before snapshot' writes is consistent.", $"Add a line: {CommandExample}");
     }
+
+    private TimeSpan FreezeLimit() =>
+        tokens.TryTake("never") ? TimeSpan.Zero : values.Duration(TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), "from 1s to 1h");
 
     private Schedule Schedule()
     {

@@ -7,6 +7,9 @@ namespace Crux.Picket.Launching;
 /// <summary>Keeps the instances of one api and index suspended, until the caller has finished or gone, or the limit is reached.</summary>
 internal static class FreezeSession
 {
+    /// <summary>Begins the refusal at the limit.</summary>
+    public const string TooLong = "The last pass did not end within";
+
     private const long MaxLimitMs = 3_600_000;
 
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(100);
@@ -27,15 +30,12 @@ internal static class FreezeSession
         caller.Write(Wire.Frame(new Reply()));
         for (var isAsked = false; !isAsked;)
         {
-            isAsked = caller.Socket.Poll(LookPeriod, SelectMode.SelectRead);
+            var left = TimeSpan.FromMilliseconds(Math.Clamp(endMs - Libc.BootMs, 0, LookPeriod.TotalMilliseconds));
+            isAsked = caller.Socket.Poll(left, SelectMode.SelectRead);
             if (!suspension.IsIntact || users.Exists(it => it.Instance.View.State.Runs != it.Runs))
                 throw new InstanceRefusedException("The instance was stopped, started or continued while it was frozen.");
-            if (!isAsked && Libc.BootMs > endMs)
-            {
-                throw new InstanceRefusedException(
-                    $"The last pass did not end within {call.LimitMs / 1000} s, so the instance runs on. "
-                    + "If the bucket works, add a limit such as 'freeze 5m' to the 'snapshot' line.");
-            }
+            if (!isAsked && Libc.BootMs >= endMs)
+                throw new InstanceRefusedException($"{TooLong} {call.LimitMs / 1000} s, so the instance runs on.");
         }
         Wire.ReadRequest(caller);
     }

@@ -19,7 +19,6 @@ internal sealed class VolumeSandbox(LauncherSite site, string folder, uint user,
     private const int Lazily = 2;
 
     private static readonly string[] Programs = ["/usr", "/bin", "/sbin", "/lib", "/lib64", "/etc/ld.so.cache"];
-    private static readonly string[] NetworkFiles = ["/etc/resolv.conf", "/etc/hosts", "/etc/ssl/certs"];
     private static readonly string[] Devices = ["/dev/null", "/dev/urandom"];
 
     /// <summary>Returns the pid. The caller must reap it.</summary>
@@ -75,7 +74,7 @@ internal sealed class VolumeSandbox(LauncherSite site, string folder, uint user,
     {
         var root = site.Instances;
         Libc.Demand(Libc.Mount("tmpfs", root, "tmpfs", NoSetuidOrDevices, "mode=755,size=512m"), "mount a root directory");
-        foreach (var path in Programs.Concat(run.Network ? NetworkFiles : []).Where(path => Libc.RealPath(path) is not null))
+        foreach (var path in Programs.Where(path => Libc.RealPath(path) is not null))
             Mount(path, root + path, isReadOnly: true);
         foreach (var name in run.Names)
         {

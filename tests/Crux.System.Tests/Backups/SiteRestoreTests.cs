@@ -36,7 +36,7 @@ public sealed class SiteRestoreTests
         crux publish program --as shop1_1 --exec run.sh
         crux apply shop.khan --wait --operator-key night.operator
         crux info put shop/motd a-plain-value
-        crux s3 key new ci --json >s3.json
+        crux s3 key new ci --json >s3.json; crux s3 key new leaked >/dev/null
         """;
 
     private const string S3 = """
@@ -84,12 +84,11 @@ public sealed class SiteRestoreTests
             S3 + "s3 -X PUT -d 123456789 -H 'x-amz-tagging: a-tag=1' -H 'x-amz-checksum-crc32c: 4waSgw==' http://127.0.0.1:9000/things/two");
         await site.RunAsync("cd node?.state/launcher/volumes/shop1.0/notes; echo a-plain-note >note; truncate -s 9M holes; chown --reference . *");
         await site.UntilAsync("crux ingress ca >flock.pem");
-        await site.UntilAsync("crux status --json | grep 'The volumes of db1.0 have no backup'");
         await site.UntilAsync("crux backup status | grep 'shop1.0 *pending'");
 
         var home = await database.CheckAsync();
         var rows = await ReadRowsAsync(site, home);
-        Assert.Matches("(?s)db1.0 +data.*shop1.0 +notes.*site", await site.RunAsync("crux volume snapshot db1.0.data; crux backup now"));
+        Assert.Matches("(?s)db1.0 +data.*shop1.0 +notes.*site", await site.RunAsync("crux backup now"));
         await database.CheckAsync();
         var before = await site.RunAsync(Describe);
         Assert.Matches("(?s)run db1.*run shop1.*night.*batch.*approve.*a-plain-value.*a-plain-object.*a-plain-file.*a-tag.*4waSgw==", before);
@@ -98,7 +97,7 @@ public sealed class SiteRestoreTests
 
         var homeId = Convert.ToHexStringLower((await home.InsistAsync(node => node.StatusAsync(), Cancel)).Node.NodeId.Span);
         await LoseNodeAsync(site, home, rows);
-        await site.RunAsync($"crux backup ls | awk '$2 == \"site\" {{ print $1 }}' >first; crux node revoke {homeId} || true");
+        await site.RunAsync($"crux backup ls | awk '$2 == \"site\" {{ print $1 }}' >first; crux s3 key rm leaked; crux node revoke {homeId} || true");
         await site.UntilAsync("test $(crux backup ls | grep -c ' site ') = 2");
         await flock.PowerOffAsync([.. flock.Nodes.Where(node => node != home)]);
         // A restic of the killed leader may still write to its cache.
@@ -109,7 +108,7 @@ public sealed class SiteRestoreTests
         await site.StartAndSealAsync("new");
         Assert.Matches("(?s)night trust.*db1.0 gets the snapshot.*Add --yes", await site.RunAsync($"crux backup restore {site.Url}", expected: 1));
         Assert.Matches(
-            "(?s)stay revoked.*Revoked or denied nodes: 1",
+            "(?s)stay revoked.*the S3 key leaked.*Revoked or denied nodes: 1",
             await site.RunAsync($"crux backup restore {site.Url} --snapshot $(cat first)", expected: 1));
         Assert.DoesNotContain("night", await site.RunAsync("crux operator list"));
         Assert.Contains("The site is restored.", await site.RunAsync($"crux backup restore {site.Url} --yes"));
@@ -122,11 +121,23 @@ public sealed class SiteRestoreTests
 
         // Repeating it changes nothing, and it is refused once the site is in use.
         await site.RunAsync($"crux backup restore {site.Url} --yes; crux hold release; crux backup verify");
+        await DemandClaimAsync(site);
         Assert.Contains("This flock is in use", await site.RunAsync($"crux backup restore {site.Url} --yes", expected: 5));
         var parts = JsonElement.Parse(await site.RunAsync("crux backup status --json", expected: 1)).GetProperty("parts").EnumerateArray();
-        Assert.Equal(["db1.0 unscheduled 1", "shop1.0 ok 1", "site ok 2"], parts.Select(Summarize));
+        Assert.Equal(["db1.0 ok 1", "shop1.0 ok 2", "site ok 2"], parts.Select(Summarize));
 
         static string Summarize(JsonElement part) => $"{part.GetProperty("subject")} {part.GetProperty("state")} {part.GetProperty("snapshots")}";
+    }
+
+    // It may be a trial, so no command writes to the repository, not even after the target is set again.
+    private static async Task DemandClaimAsync(BackedUpFlock site)
+    {
+        const string Advice = "run 'crux backup target claim'";
+        Assert.Contains(Advice, await site.RunAsync($"crux backup target set {site.Url} --every '0 0 29 2 *'"));
+        Assert.Contains(Advice, await site.RunAsync("crux backup status", expected: 1));
+        foreach (var command in new[] { "backup now", "volume snapshot shop1.0", "backup rm $(cat first)" })
+            Assert.Contains(Advice, await site.RunAsync($"crux {command}", expected: 5));
+        await site.RunAsync("crux backup target claim; crux volume snapshot shop1.0");
     }
 
     private static async Task DemandNodesAndRoutesAsync(BackedUpFlock site, string revokedId)

@@ -100,9 +100,11 @@ public sealed class SnapshotTests
         var pid = PidOf(site);
         var first = (await ListAsync(site))[0];
         await site.RunAsync("sed -i 's/@yearly/*\\/10 * * * * */' ledger.khan; crux apply ledger.khan --wait");
-        await site.Flock.UntilAsync(["volume", "snapshots", "--json"], output => output.Contains("ledger1.0") && !output.Contains(first));
+        await site.UntilAsync("crux volume snapshots ledger1.0 | awk '/schedule$/ { print $1; exit }' | grep . >oldest");
+        await site.UntilAsync("crux volume snapshots ledger1.0 >listed && ! grep -qf oldest listed");
         await site.RunAsync("sed -i 's/every \".*\" keep/every \"@yearly\" keep/' ledger.khan; crux apply ledger.khan --wait");
-        await WhenTidyAsync(site);
+        await WhenTidyAsync(site, count: 3);
+        Assert.Contains(first, await ListAsync(site));
         Assert.Equal(pid, PidOf(site));
         Assert.Matches("(?s)already locked.*Deleted the snapshot", await site.RunAsync(LeaveLock));
         await UseSmallDiskAsync(site);
@@ -121,7 +123,7 @@ public sealed class SnapshotTests
         await using var site = await BackedUpFlock.CreateAsync(BackedUpFlock.Minio);
         await StartAsync(site, "mkdir bucket; mount -t tmpfs -o size=128m bucket bucket");
         await site.RunAsync($"{Take}; {Take}; {Take}");
-        await WhenTidyAsync(site);
+        await WhenTidyAsync(site, count: 3);
         var (kept, pid) = (await ListAsync(site), PidOf(site));
         var wrong = await site.RunAsync($"AWS_SECRET_ACCESS_KEY=another-secret crux backup target set {site.Url}", expected: 5);
         Assert.Contains("signature", wrong);
@@ -132,9 +134,9 @@ public sealed class SnapshotTests
         var leader = await site.Flock.Flock.LeaderAsync(site.Flock.Asked, TestContext.Current.CancellationToken);
         await site.Shell(leader).UntilAsync("curl -s 127.0.0.1:9464/metrics | grep 'crux_backup_behind.*ledger1.0.* 1'");
         await site.StopBucketAsync();
-        await FailAsync($"rm {Data}/hang", "restic cat");
+        await FailAsync($"rm {Data}/hang", "can't use s3:");
         await site.StartBucketAsync();
-        await FailAsync($"head -c 150M /dev/urandom >{Data}/large; chown --reference {Data} {Data}/large", "restic backup");
+        await FailAsync($"head -c 150M /dev/urandom >{Data}/large; chown --reference {Data} {Data}/large", "can't use s3:");
         await site.RunAsync($"rm {Data}/large; mount -o remount,size=2g bucket");
 
         var node = site.Flock.Nodes[1];
@@ -147,9 +149,10 @@ public sealed class SnapshotTests
         await site.UntilAsync(Take);
         Assert.DoesNotContain("backup of ledger1.0", await site.RunAsync("crux status || true"));
         Assert.Equal(pid, PidOf(site));
-        // No staging copy is left, and no lock keeps old snapshots from being deleted.
+        // No staging copy is left, and no lock keeps a snapshot from being deleted.
         await site.UntilAsync("test -z \"$(ls node2.state/launcher/volumes/.incoming)\"");
-        await WhenTidyAsync(site);
+        await site.RunAsync($"crux backup rm {kept[0]}");
+        await WhenTidyAsync(site, count: 3);
 
         async Task FailAsync(string cause, string reason)
         {
@@ -188,7 +191,7 @@ public sealed class SnapshotTests
         await site.RunAsync($"head -c 12M /dev/urandom >{Volumes}/tight1.0/data/rows");
         const string Note = "could make no staging copy of tight1.0.*Its disk has .* free";
         Assert.Matches(Note, await site.RunAsync("crux volume snapshot tight1.0"));
-        Assert.Matches($"(?s)tight1.0 +unscheduled.*{Note}", await site.RunAsync("crux backup status || true"));
+        Assert.Matches($"(?s)tight1.0 +ok.*{Note}", await site.RunAsync("crux backup status || true"));
         await site.RunAsync("crux volume restore tight1.0 --as loose1.0 --to node3");
         await site.RunAsync($"cmp node3.state/launcher/volumes/loose1.0/data/rows {Volumes}/tight1.0/data/rows");
     }
@@ -213,8 +216,8 @@ public sealed class SnapshotTests
     private static Task<string> WhenCountingAsync(BackedUpFlock site) =>
         site.Shell().UntilAsync($"(before=$(cat {Data}/plain); sleep 0.1; test $before != $(cat {Data}/plain))");
 
-    private static Task WhenTidyAsync(BackedUpFlock site) =>
-        site.UntilAsync("""crux backup status --json | grep -q '"ledger1.0","state":"ok","running":false,"snapshots":2,'""");
+    private static Task WhenTidyAsync(BackedUpFlock site, int count) =>
+        site.UntilAsync($"""crux backup status --json | grep -q '"ledger1.0","state":"ok","running":false,"snapshots":{count},'""");
 
     private static int PidOf(BackedUpFlock site) => Assert.Single(site.Flock.Pids("/usr/bin/python3 ledger.py"));
 

@@ -9,7 +9,7 @@ namespace Crux.Pastiche.S3.Keys;
 internal sealed class S3DeskService(NodeContext node, EndpointDirectory endpoints) : S3Desk.S3DeskBase
 {
     /// <summary>Written with every key, so that two keys can't take one name at the same time.</summary>
-    private const string LockKey = "crux/s3/v1/keys-lock";
+    public const string LockKey = "crux/s3/v1/keys-lock";
 
     private const int MaxAttempts = 10;
 
