@@ -24,7 +24,7 @@ public sealed class StorageTests
     [InlineData("./conf:/etc/app", "conf/a/b.conf", "x", "files \"/etc/app\" from \"conf\"")]
     [InlineData("./site:/srv:ro", "site/index.html", "x", "files \"/srv\" from \"site\"")]
     [InlineData("{type: bind, source: ./data, target: /db, x-crux: volume}", "data/table", "rows", "volume data at \"/db\"")]
-    [InlineData("{type: tmpfs, target: /run, tmpfs: {size: 1m}}", "", "", "tmpfs \"/run\" 1MiB")]
+    [InlineData("{type: tmpfs, target: /run, tmpfs: {size: 1m}}", "", "", "tmpfs \"/run\" 1MiB noexec")]
     public void What_a_mount_becomes_depends_on_what_is_there(string entry, string file, string text, string line) =>
         TranslateWeb($"volumes:\n  - {entry}", file.Length == 0 ? [] : [(file, text)]).Has(line);
 

@@ -63,7 +63,7 @@ public sealed class TranslationTests
               volume data at "/var/lib/db" from image
               init off
               check exec "/bin/sh" "-c" "pg_isready" every 5s timeout 30s failures 3
-              restart on-failure # Compose would not restart it
+              restart on-failure attempts 1 # restarted only once it has been up
             }
 
             """, translation.Text);
@@ -90,7 +90,7 @@ public sealed class TranslationTests
     [InlineData("stop_signal: SIGINT\nstop_grace_period: 1m30s", "stop signal INT within 90s")]
     [InlineData("healthcheck: {test: [CMD, ok, -q], timeout: 2s, retries: 9}", "check exec \"ok\" \"-q\" every 30s timeout 2s failures 9")]
     [InlineData("healthcheck: {disable: true}", "check none")]
-    [InlineData("tmpfs: /tmp:size=64m", "tmpfs \"/tmp\" 64MiB")]
+    [InlineData("tmpfs: /tmp:size=64m", "tmpfs \"/tmp\" 64MiB noexec")]
     [InlineData("shm_size: 1gb", "shm 1GiB")]
     [InlineData("init: true", "init on")]
     [InlineData("ulimits: {nofile: {soft: 1024, hard: 4096}}", "ulimit nofile 1024 hard 4096")]
@@ -154,8 +154,8 @@ public sealed class TranslationTests
 
     [Theory]
     [InlineData("tty: true")]
-    [InlineData("cap_drop: [ALL]")]
-    [InlineData("read_only: true")]
+    [InlineData("cpu_shares: 512")]
+    [InlineData("security_opt: ['apparmor:unconfined']")]
     [InlineData("labels: {team: a}")]
     [InlineData("deploy: {resources: {reservations: {memory: 1g}}}")]
     [InlineData("networks: {default: {ipv4_address: 10.0.0.5}}")]

@@ -41,7 +41,7 @@ public sealed class ContainerTests
 
         Assert.True(container is { User: "1000:video", Directory: "/srv", SharedMemoryBytes: 1 << 30, HasInit: true, HasSeccomp: false });
         Assert.True(container is { HasFileCapabilities: false, HasImageCheck: true, CheckPeriod.TotalSeconds: 2, Capabilities: ["NET_ADMIN", "IPC_LOCK"] });
-        Assert.Equal([("/tmp", 256L << 20), ("/run", 0)], container.Tmpfs);
+        Assert.Equal([new("/tmp", 256L << 20), new TmpfsLine("/run", 0)], container.Tmpfs);
         Assert.Equal([new("/srv/films", "/films", true), new("/srv/new", "/srv/new", false)], container.Mounts);
         Assert.Equal([("/dev/dri", "/dev/dri"), ("/dev/ttyUSB1", "/dev/ttyUSB0")], container.Devices);
         Assert.Equal(

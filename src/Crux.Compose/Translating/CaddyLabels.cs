@@ -10,7 +10,10 @@ internal static class CaddyLabels
     private static readonly Regex Key = new(@"^(caddy(?:_[0-9]+)?)(?:\.(?:[0-9]+_)?(.+))?\z");
     private static readonly Regex Upstreams = new(@"^\{\{ *upstreams(?: +http)?(?: +([0-9]{1,5}))? *\}\}\z");
 
-    public static bool Has(string key) => Key.IsMatch(key);
+    /// <summary>These tell the proxy where it runs, and concern no site.</summary>
+    private static readonly string[] OfTheProxy = ["caddy_ingress_network", "caddy_controlled_server"];
+
+    public static bool Has(string key) => key.Split('.', '_')[0] == "caddy" && !OfTheProxy.Contains(key);
 
     public static List<(Node At, string Address, int? Port)> Read(Statement statement, OrderedDictionary<string, Node> labels)
     {
@@ -18,8 +21,7 @@ internal static class CaddyLabels
         foreach (var (key, value) in labels.Where(label => Has(label.Key)))
         {
             var parts = Key.Match(key).Groups;
-            var directive = parts[2].Value.Split('.')[0];
-            if (directive is "tls" or "encode" or "header" or "log" or "email")
+            if (IsHarmless(parts[2].Value))
             {
                 statement.Note(value, "Caddy label", $"The label {key} is ignored.");
             }
@@ -30,7 +32,7 @@ internal static class CaddyLabels
                 var hosts = site.AsPlain("labels").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
                 routes.AddRange(hosts.Select(host => (site, host.Replace("https://", "", StringComparison.Ordinal), (int?)port)));
             }
-            else if (directive.Length > 0)
+            else if (!parts[1].Success || parts[2].Success)
             {
                 statement.Refuse(value, "Caddy label", $"{key} has no counterpart: a route only passes a host's requests on, as "
                     + "'reverse_proxy: {{upstreams PORT}}' does. Remove it, or keep a proxy in front of the service.");
@@ -38,4 +40,8 @@ internal static class CaddyLabels
         }
         return routes;
     }
+
+    // The other settings of 'tls' say who may connect, and 'header' tells browsers what to forbid.
+    private static bool IsHarmless(string directive) => directive.Split('.')
+        is ["encode" or "log" or "email", ..] or ["tls"] or ["tls", "dns" or "resolvers" or "issuer" or "ca" or "key_type", ..];
 }

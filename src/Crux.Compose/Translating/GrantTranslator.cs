@@ -16,6 +16,7 @@ internal sealed class GrantTranslator(ComposeProject project, IProjectFiles file
 
     private void Grant(Statement statement, Node grant, string kind)
     {
+        var access = Permissions.ModeText(grant.Take("mode"), Permissions.MaxFileMode) + Permissions.OwnerText(grant.Take("uid"), grant.Take("gid"));
         var name = grant.Take("source")!.AsPlain(kind);
         var written = (grant.Take("target") ?? grant["source"]!).AsPlain(kind);
         var target = written.StartsWith('/') ? written : $"{(kind == "secrets" ? "/run/secrets" : "")}/{written}";
@@ -28,14 +29,14 @@ internal sealed class GrantTranslator(ComposeProject project, IProjectFiles file
         {
             if (kind == "configs" && path is not null)
             {
-                if (_shipped.ShipFile(statement, grant, path, target) is { } problem)
+                if (_shipped.ShipFile(statement, grant, path, target, access) is { } problem)
                     throw new ComposeException(declared.Place, "configs", $"{path} {problem}. Put it into the image, or into 'volumes'.");
                 return;
             }
             var content = declared["content"] ?? (path is not null && files.Find(path) is not null ? declared.With(ReadSecret(path, declared)) : null);
             var text = content is { IsMissing: false } ? content.AsText("content") : null;
             var isPlain = text == "" || (kind == "configs" && text is not null && content!.Secret is null && !_shipped.HoldsSecret("", text));
-            statement.Add(grant, $"file {KhanText.Quote(target)} = {(isPlain ? KhanText.Quote(text!) : statement.AddSecret(grant, name, text))}");
+            statement.Add(grant, $"file {KhanText.Quote(target)} = {(isPlain ? KhanText.Quote(text!) : statement.AddSecret(grant, name, text))}{access}");
         }
         catch (IOException problem)
         {

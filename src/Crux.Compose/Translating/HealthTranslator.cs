@@ -89,9 +89,14 @@ internal static class HealthTranslator
                 statement.Add(at, $"retry {(attempts is null ? MaxRetries : Math.Min(Units.Whole(attempts, "restart"), MaxRetries))}");
             return;
         }
-        if (setting != "always")
-            statement.Add(at, $"restart {setting}", parts[0] == "" ? "Compose would not restart it" : "");
-        if (attempts is not null)
+        var retries = attempts is null ? 0 : Math.Min(Units.Whole(attempts, "restart"), MaxRetries - 1);
+        if (parts[0] == "")
+            statement.Add(at, "restart on-failure attempts 1", "restarted only once it has been up");
+        else if (setting == "on-failure" && retries > 0)
+            statement.Add(at, $"restart on-failure attempts {retries + 1}", "without a limit once it has been up");
+        else if (setting != "always")
+            statement.Add(at, $"restart {setting}");
+        else if (attempts is not null)
             statement.Note(attempts, "restart attempts", "The number of restarts has no limit. Crux waits longer after each crash.");
     }
 

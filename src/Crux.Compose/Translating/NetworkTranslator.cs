@@ -43,7 +43,8 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
         }
         statement.Add(service, "network private");
         var networks = _members.Where(member => member.Service == statement).Select(member => member.Network).ToList();
-        if (networks.TrueForAll(name => root["networks"]?[name]?["internal"]?.AsFlag("internal") is true))
+        statement.IsInternal = networks.TrueForAll(name => root["networks"]?[name]?["internal"]?.AsFlag("internal") is true);
+        if (statement.IsInternal)
             statement.Add(service, "outbound off");
         var taken = new HashSet<string>(["localhost", ""], StringComparer.OrdinalIgnoreCase);
         statement.With("hostname", name =>
@@ -61,7 +62,9 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
             var other = OrderTranslator.Find(statements, parts[0], link, "links");
             if (!statement.After.Contains(other) && other.Count != 0)
                 statement.After.Add(other);
-            if (taken.Add(parts[^1]))
+            if (!_members.Exists(member => member.Service == other.NetworkOwner && networks.Contains(member.Network)))
+                statement.Note(link, "links", $"It shares no network with '{other.Name}', so it can't reach that, as with Compose.");
+            else if (taken.Add(parts[^1]))
                 statement.Add(link, $"uses {other.Api} as {Word(parts[^1])}");
         });
         var peers = _members.Where(member => networks.Contains(member.Network)).Select(member => member.Service).Distinct();
@@ -101,6 +104,8 @@ internal sealed class NetworkTranslator(Node root, IReadOnlyDictionary<string, S
         switch (mode.AsPlain("network_mode").Split(':', 2))
         {
             case ["host"]:
+                // In a horde the default is a private network.
+                statement.Add(mode, "network host");
                 statement.Note(mode, "network_mode", "It shares its node's network, and has no names of other services. For a port below 1024, "
                     + "run on the node: sysctl net.ipv4.ip_unprivileged_port_start=PORT");
                 break;

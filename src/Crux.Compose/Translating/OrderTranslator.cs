@@ -13,11 +13,12 @@ internal sealed class OrderTranslator(IReadOnlyDictionary<string, Statement> sta
     public void Read(Statement statement) => statement.With("depends_on", dependencies =>
     {
         foreach (var name in dependencies.AsMap("depends_on").Keys)
-            statement.Try(() => Read(statement, name, dependencies.TakeAll(name) ?? dependencies.Map()));
+            statement.Try(() => Read(statement, name, dependencies.Take(name) ?? dependencies.Map()));
     });
 
     private void Read(Statement statement, string name, Node dependency)
     {
+        Array.ForEach(["condition", "required", "restart"], key => dependency.Take(key));
         if (!statements.ContainsKey(name) && dependency["required"]?.AsFlag("required") is false)
             return;
         var other = Find(statements, name, dependency, "depends_on");

@@ -17,6 +17,12 @@ internal static class PortTranslator
         }
         var runs = new List<PortRun>();
         statement.WithEach("ports", port => AddPublished(statement, port, runs));
+        if (statement.IsInternal && runs.Count > 0)
+        {
+            statement.Note(runs[0].At, "ports", "No port is published, as with Docker, because the service has no network that leads outside.");
+            var inner = runs.Where(run => run is { IsUdp: false, Count: 1 }).DistinctBy(run => run.Inside);
+            runs = [.. inner.Select(run => run with { Outside = null, Address = "" })];
+        }
         statement.WithEach("expose", port => AddExposed(statement, port, runs));
         var names = new HashSet<string>();
         foreach (var run in runs)

@@ -70,8 +70,9 @@ internal sealed class ProjectTranslator(
         Each(HealthTranslator.Translate);
         Each(DeployTranslator.Translate);
         Each(KhanExtension.Translate);
+        Each(ContainerTranslator.MountFiles);
         Each(UnreadKeys.Report);
-        UnreadKeys.ReportProject(root, _log);
+        new ProjectKeys(_log).Check(root);
     }
 
     private void Declare(string name, Node service)

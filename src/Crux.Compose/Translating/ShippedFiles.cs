@@ -73,7 +73,8 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
 
     /// <summary>The same for one file.</summary>
     /// <exception cref="IOException">It can't be read.</exception>
-    public string? ShipFile(Statement statement, Node at, string source, string target)
+    /// <param name="access">The end of its line, with its mode and its owner.</param>
+    public string? ShipFile(Statement statement, Node at, string source, string target, string access = "")
     {
         var bytes = files.Read(source, MaxBytes + 1);
         if (bytes.Length > Math.Min(MaxBytes, _bytesLeft) || TextOf(bytes) is not { } text)
@@ -85,17 +86,24 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
         var content = isSecret ? $"= {statement.AddSecret(at, Path.GetFileName(target), text)}"
             : PathInList(source) is { } path ? $"from {KhanText.Quote(path)} verbatim"
             : $"= {KhanText.Quote(text)}";
-        statement.Add(at, $"file {KhanText.Quote(target)} {content}", isSecret ? $"{Path.GetRelativePath(project.Folder, source)} seems to hold a secret" : "");
+        statement.Add(at, $"file {KhanText.Quote(target)} {content}{access}", isSecret ? $"{Path.GetRelativePath(project.Folder, source)} seems to hold a secret" : "");
         return null;
     }
 
     private string? ShipFolder(VolumeUse use)
     {
         var (found, open, size, count) = (new SortedDictionary<string, byte[]>(StringComparer.Ordinal), new Stack<string>([use.Source]), 0L, 0);
+        List<string> emptyFolders = [];
         while (open.TryPop(out var folder))
         {
-            foreach (var path in files.List(folder, MaxEntries + 1))
+            var paths = files.List(folder, MaxEntries + 1);
+            if (paths.Count == 0 && folder != use.Source)
+                emptyFolders.Add(folder);
+            foreach (var path in paths)
             {
+                // .NET has put U+FFFD in place of the bytes, so the path leads to no file or to another.
+                if (Path.GetFileName(path).Contains('\uFFFD', StringComparison.Ordinal))
+                    return "has a name in it that is not valid UTF-8";
                 if (files.Find(path) is not { IsLink: false } entry)
                     return "has a symbolic link in it";
                 if (++count > MaxEntries || (size += entry.SizeBytes) > Math.Min(MaxBytes, _bytesLeft))
@@ -113,9 +121,11 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
             use.Service.Add(use.At, $"files {KhanText.Quote(use.Target)} from {KhanText.Quote(inside)}");
             return null;
         }
-        if (found.Count is 0 or > MaxSingleFiles || found.Values.Any(bytes => TextOf(bytes) is null) || secrets.Exists(file => file.Value.Length > Statement.MaxSecretBytes))
+        if (found.Count == 0 || found.Count + emptyFolders.Count > MaxSingleFiles || found.Values.Any(bytes => TextOf(bytes) is null) || secrets.Exists(file => file.Value.Length > Statement.MaxSecretBytes))
             return secrets.Count > 0 ? $"seems to hold a secret in {Path.GetFileName(secrets[0].Key)}" : "is not below the project's folder";
-        use.Service.Note(use.At, "bind as files", $"The files of {use.Relative} are shipped one by one, so what the image has in {use.Target} stays visible.");
+        // Without these lines, a new file beside the shipped ones could be written, and would be lost with the instance.
+        foreach (var path in emptyFolders.Order(StringComparer.Ordinal).Prepend(use.Source))
+            use.Service.Add(use.At, $"folder {KhanText.Quote(use.Target + path[use.Source.Length..])}");
         foreach (var path in found.Keys)
             ShipFile(use.Service, use.At, path, use.Target + path[use.Source.Length..]);
         return null;

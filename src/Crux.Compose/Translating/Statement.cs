@@ -30,6 +30,9 @@ internal sealed class Statement(string name, string api, Node service, MessageLo
 
     public bool IsOnHostNetwork => NetworkOwner.Service["network_mode"]?.Text == "host";
 
+    /// <summary>Whether all its networks are internal, or it has none. Then it publishes no port, and connects only to its peers.</summary>
+    public bool IsInternal { get; set; }
+
     public List<Statement> After { get; } = [];
 
     /// <summary>What nodes must meet.</summary>

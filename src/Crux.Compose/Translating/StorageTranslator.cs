@@ -85,10 +85,8 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
             throw new ComposeException(use.At.Place, "volume mounted twice", "A service can mount a volume at one path only. Use two volumes, or a link in the image.");
         if (use.Relative is not null)
             statement.Note(use.At, "bind as volume", $"{use.Relative} holds no files here, so it is taken for data, and becomes a volume on a node.");
-        if (use.IsReadOnly && statement.Main is null)
-            statement.Note(use.At, "read-only volume", $"The service that owns a volume can also write to it, so {use.Target} is not read-only.");
         var owner = statement.Main is { } main ? $" of {main.Api}" : "";
-        var access = use.IsReadOnly && statement.Main is not null ? " read-only" : "";
+        var access = use.IsReadOnly ? " read-only" : "";
         statement.Add(use.At, $"volume {use.Volume}{owner} at {KhanText.Quote(use.Target)}{access}{(use.IsFilled ? " from image" : "")}");
     }
 
@@ -105,7 +103,7 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
         else if (source is "/" or "/dev")
             throw new ComposeException(use.At.Place, "whole machine", $"A container can't mount all of {source}. Name the paths below it that the program needs.");
         else if (source.StartsWith("/dev/", StringComparison.Ordinal) && !$"{source}/".StartsWith("/dev/shm/", StringComparison.Ordinal))
-            ContainerTranslator.Device(statement, use.At, source, use.Target);
+            ContainerTranslator.Device(statement, use.At, source, use.Target, isRestricted: use.IsReadOnly);
         else
             Mount(use);
     }
@@ -128,7 +126,7 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
         }
         else if (use.Source.Length == 0)
         {
-            ContainerTranslator.Tmpfs(use.Service, use.At, use.Target, use.At.Take("tmpfs")?.Take("size"));
+            TmpfsTranslator.Translate(use);
         }
         else if (use.Relative is null || use.Source == "/")
         {
@@ -160,14 +158,15 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
         var declared = project.Root["volumes"]?.Fields?.GetValueOrDefault(use.Source) ?? throw new ComposeException(
             use.At.Place, "unknown volume", $"The project declares no volume '{use.Source}'. Add it below the top-level 'volumes:', or start a path with ./");
         var options = declared["driver_opts"];
-        if (options?["type"]?.Text == "tmpfs")
-            return use with { Source = "" };
-        if (options?["device"] is { Text: ['/', ..] } device && options["o"]?.Text?.Split(',').Contains("bind") is true)
-            return use with { Source = Path.TrimEndingDirectorySeparator(device.AsPlain("device")) };
-        if (options is { Fields.Count: > 0 } || declared["driver"] is { Text: not "local" } || use.Source[0] == '/')
+        var isLocal = declared["driver"] is not { Text: not "local" } && options?.Fields?.Keys.Except(["type", "device", "o"]).Any() is not true;
+        if (isLocal && options?["type"]?.Text == "tmpfs")
+            return use with { Source = "", MountOptions = options["o"] ?? options.With("") };
+        var flags = options?["o"]?.Text?.Split(',') ?? [];
+        var isPlainBind = flags.Contains("bind") && !flags.Except(["bind", "ro", "rw", "defaults", "nosuid", "nodev"]).Any();
+        if (isLocal && isPlainBind && options?["device"] is { Text: ['/', ..] } device)
+            return use with { Source = Path.TrimEndingDirectorySeparator(device.AsPlain("device")), IsReadOnly = use.IsReadOnly || flags.Contains("ro") };
+        if (options is { Fields.Count: > 0 } || !isLocal || use.Source[0] == '/')
             throw new ComposeException(declared.Place, "volume driver", "Crux has no volume drivers. Mount the file system on the nodes, and name its absolute path.");
-        if (declared.Fields?.Keys.Except(["name", "driver", "driver_opts", "external", "labels"]).FirstOrDefault(key => !key.StartsWith("x-", StringComparison.Ordinal)) is { } key)
-            throw new ComposeException(declared.Place, "unknown key", $"Crux knows no key '{key}' of a volume. Remove it, or check its indentation.");
         if (declared["external"] is { Text: not "false" })
             use.Service.Note(use.At, "external volume", $"'{use.Source}' is a new volume of this project. To use Docker's data, mount its absolute path.");
         return use with { Owner = declared["x-crux"]?["owner"] };

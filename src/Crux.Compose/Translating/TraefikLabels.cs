@@ -10,9 +10,6 @@ internal static class TraefikLabels
 
     private static readonly Regex Matcher = new(@"^\s*\(*\s*(Host|PathPrefix)\(([^()]*)\)\s*\)*\s*\z", RegexOptions.NonBacktracking);
 
-    /// <summary>Without these, a route neither exposes more nor leads elsewhere.</summary>
-    private static readonly string[] Harmless = ["redirectscheme", "compress", "headers", "retry", "buffering"];
-
     public static bool Has(string key) => key.StartsWith("traefik.", StringComparison.OrdinalIgnoreCase);
 
     public static List<(Node At, string Address, int? Port)> Read(Statement statement, OrderedDictionary<string, Node> labels)
@@ -22,40 +19,45 @@ internal static class TraefikLabels
             return routes;
         foreach (var (key, value) in labels.Where(label => Has(label.Key)))
         {
-            switch (key.ToLowerInvariant().Split('.'))
-            {
-                case [_, "http", "routers", var router, "rule"]:
-                    statement.Try(() => routes.AddRange(Router(statement, labels, router, value)));
-                    break;
-                case [_, "enable"] or [_, "docker" or "swarm", ..] or [_, "http", "middlewares", ..] or [_, "http", "routers", ..]:
-                case [_, "http", "services", _, "loadbalancer", "server", "port"]:
-                    break;
-                case [_, "http", "services", _, "loadbalancer", "server", "scheme"] when value.Text != "http":
-                case [_, "tcp" or "udp" or "frontend", ..]:
-                    statement.Refuse(value, "Traefik label", $"{key} has no counterpart: a route leads to a port with plain HTTP. Publish the port instead.");
-                    break;
-                default:
-                    statement.Note(value, "Traefik label", $"The label {key} is ignored.");
-                    break;
-            }
+            if (TraefikRules.FindRefusal(key, value.Text ?? "") is { } refusal)
+                statement.Refuse(value, "Traefik label", $"{key} {refusal}");
+            else if (TraefikRules.IsLeftOut(key))
+                statement.Note(value, "Traefik label", $"The label {key} is ignored.");
+            else if (key.ToLowerInvariant().Split('.') is [_, "http", "routers", var router, "rule"])
+                statement.Try(() => routes.AddRange(Router(statement, labels, router, value)));
         }
         return routes;
     }
 
+    // Returns the keys that define a router's middlewares. Each of those is judged by itself.
+    private static List<string> MiddlewaresOf(Statement statement, OrderedDictionary<string, Node> labels, Node? list)
+    {
+        List<string> keys = [];
+        foreach (var name in list?.AsPlain("labels").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [])
+        {
+            // One of another provider, such as login@file, is not the one of that name in these labels.
+            var own = name.Split('@') is [var first, "docker" or "swarm"] ? first : name;
+            var defining = labels.Keys.Where(key => key.StartsWith($"{Middlewares}{own}.", StringComparison.OrdinalIgnoreCase)).ToList();
+            if (defining.Count == 0)
+            {
+                throw new ComposeException(list!.Place, "Traefik middleware", $"A route has no middleware, and without {name} it might "
+                    + "expose the service or change its paths. Remove it from the label, or keep a proxy in front of the service.");
+            }
+            statement.Note(list!, "Traefik middleware", $"The middleware {own} is left out.");
+            keys.AddRange(defining);
+        }
+        return keys;
+    }
+
     private static List<(Node, string, int?)> Router(Statement statement, OrderedDictionary<string, Node> labels, string name, Node rule)
     {
-        foreach (var middleware in Setting("middlewares")?.Text?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [])
-        {
-            var prefix = $"{Middlewares}{middleware.Split('@')[0]}.";
-            if (!Harmless.Any(kind => labels.Keys.Any(key => key.StartsWith(prefix + kind, StringComparison.OrdinalIgnoreCase))))
-            {
-                throw new ComposeException(Setting("middlewares")!.Place, "Traefik middleware", "A route has no middleware, and without this one "
-                    + "it might expose the service or change its paths. Remove it from the label, or keep a proxy in front of the service.");
-            }
-            statement.Note(rule, "Traefik middleware", $"The middleware {prefix[Middlewares.Length..^1]} is left out.");
-        }
+        var middlewares = MiddlewaresOf(statement, labels, Setting("middlewares"));
         var hasTls = labels.Keys.Any(key => key.StartsWith($"{Routers}{name}.tls", StringComparison.OrdinalIgnoreCase)) && Setting("tls")?.Text != "false";
-        var scheme = hasTls || Setting("entrypoints")?.Text is not ("web" or "http") ? "" : "http://";
+        var isPlain = !hasTls && TraefikRules.IsPlain(Setting("entrypoints")?.Text ?? "");
+        // Such a router lets no request through. As a route it would serve all that it matches, and without TLS.
+        if (isPlain && middlewares.Exists(key => key.Contains(".redirectscheme.", StringComparison.OrdinalIgnoreCase)))
+            return [];
+        var scheme = isPlain ? "http://" : "";
         var service = Setting("service")?.Text?.Split('@')[0];
         var port = labels.Where(label => label.Key.EndsWith(".loadbalancer.server.port", StringComparison.OrdinalIgnoreCase))
             .FirstOrDefault(label => label.Key.StartsWith(service is null ? Services : $"{Services}{service}.", StringComparison.OrdinalIgnoreCase)).Value;

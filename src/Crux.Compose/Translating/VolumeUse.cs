@@ -18,6 +18,9 @@ internal sealed record VolumeUse(Statement Service, Node At, string Source, stri
     /// <summary>The name of the volume that it becomes; null if it becomes none.</summary>
     public string? Volume { get; set; }
 
+    /// <summary>For a volume that is declared as a tmpfs: its mount options, separated by commas.</summary>
+    public Node? MountOptions { get; init; }
+
     /// <summary>The service that <c>x-crux</c> names as the volume's owner.</summary>
     public Node? Owner { get; init; }
 }

@@ -15,8 +15,8 @@ public sealed record ContainerSettings
     /// <summary>The working directory.</summary>
     public string Directory { get; init; } = "";
 
-    /// <summary>File systems in memory; the size 0 is the kernel's default.</summary>
-    public IReadOnlyList<(string Path, long SizeBytes)> Tmpfs { get; init; } = [];
+    /// <summary>File systems in memory.</summary>
+    public IReadOnlyList<TmpfsLine> Tmpfs { get; init; } = [];
 
     /// <summary>The size of <c>/dev/shm</c>.</summary>
     public long SharedMemoryBytes { get; init; }
@@ -47,4 +47,19 @@ public sealed record ContainerSettings
 
     /// <summary>Further capabilities, without the prefix <c>CAP_</c>.</summary>
     public IReadOnlyList<string> Capabilities { get; init; } = [];
+
+    /// <summary>Those of <see cref="CapabilityNames.Default"/> that it does not get.</summary>
+    public IReadOnlyList<string> DroppedCapabilities { get; init; } = [];
+
+    /// <summary>Whether the image's files can't be changed, and none can be added.</summary>
+    public bool IsReadOnly { get; init; }
+
+    /// <summary>The names of its own volumes that it can only read.</summary>
+    public IReadOnlyList<string> ReadOnlyVolumes { get; init; } = [];
+
+    /// <summary>Read-only folders that hold only the block's files below them.</summary>
+    public IReadOnlyList<string> FileFolders { get; init; } = [];
+
+    /// <summary>False if its files are mounts, and not symbolic links.</summary>
+    public bool? HasFileLinks { get; init; }
 }

@@ -10,4 +10,7 @@ public sealed record FileLine(string Path, string Source, int? Mode)
 
     /// <summary>Whether the source is copied as it is, with no variables.</summary>
     public bool IsVerbatim { get; init; }
+
+    /// <summary>In a container: whom it belongs to; null if the line has no <c>owner</c>.</summary>
+    public FileOwner? Owner { get; init; }
 }

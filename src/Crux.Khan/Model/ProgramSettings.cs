@@ -3,6 +3,9 @@ namespace Crux.Khan.Model;
 /// <summary>What a statement's block says about the program. Zero, null and empty mean that it says nothing.</summary>
 public sealed record ProgramSettings
 {
+    /// <summary>The default and the highest value of <see cref="MaxProcesses"/>.</summary>
+    public const int MostProcesses = 8_192;
+
     /// <summary>An absolute path, or a path inside the published artifact.</summary>
     public string? Executable { get; init; }
 
@@ -38,6 +41,12 @@ public sealed record ProgramSettings
 
     /// <summary>When a process that exits is started again.</summary>
     public RestartRule Restart { get; init; }
+
+    /// <summary>With <see cref="RestartRule.OnFailure"/>: how often a process that has never been up is started.</summary>
+    public int StartAttempts { get; init; }
+
+    /// <summary>The limit on its processes and threads.</summary>
+    public int MaxProcesses { get; init; }
 
     /// <summary>An instance that is unhealthy for this long is replaced.</summary>
     public TimeSpan RestartUnhealthyAfter { get; init; }

@@ -18,7 +18,7 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
     [
         "exec", "args", "image", "port", "check", "env", "volume", "file", "files", "on", "uses", "cpu", "memory", "disk", "restart", "retry", "stop",
         "exclusive", "update", "deadline", "watch", "follow", "envoy", "network", "drain",
-        "stop-first", "ulimit", "route", "snapshot", "before", "rerun", .. ContainerParser.Settings, .. HostParser.Settings,
+        "stop-first", "processes", "ulimit", "route", "snapshot", "before", "rerun", .. ContainerParser.Settings, .. HostParser.Settings,
     ];
 
     private static readonly string[] CheckKinds = ["http", "tcp", "grpc", "exec"];
@@ -97,7 +97,8 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
             "disk" => _program with { DiskBytes = Disk() },
             RestartUnhealthy => _program with { RestartUnhealthyAfter = UnhealthyTime() },
             "watch" => _program with { Update = _program.Update with { Watch = WatchTime() } },
-            "restart" => _program with { Restart = Restart() },
+            "restart" => WithAttempts(_program with { Restart = Restart() }),
+            "processes" => _program with { MaxProcesses = _values.Whole(1, ProgramSettings.MostProcesses, "a number of processes", "processes 100") },
             "stop" when tokens.TryTake("signal") => _program with { StopSignal = _resources.Signal("stop signal INT within 30s"), StopWithin = tokens.Next.Is("within") ? StopWithin() : default },
             "stop" => _program with { StopWithin = StopWithin() },
             "stop-first" => _program with { IsStopFirst = true },
@@ -235,6 +236,10 @@ internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
         : tokens.TryTake("never") ? RestartRule.Never
         : throw tokens.Unexpected(
             "'always', 'on-failure', 'never' or 'unhealthy'", "restart on-failure", "always", "on-failure", "never", "unhealthy");
+
+    private ProgramSettings WithAttempts(ProgramSettings program) => program.Restart == RestartRule.OnFailure && tokens.TryTake("attempts")
+        ? program with { StartAttempts = _values.Whole(1, MaxRetries, "a number of attempts", "restart on-failure attempts 3") }
+        : program;
 
     private TimeSpan StopWithin()
     {

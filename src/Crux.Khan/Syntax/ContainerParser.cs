@@ -9,23 +9,19 @@ internal sealed class ContainerParser(TokenReader tokens)
     private const long MinSizeBytes = 4096;
 
     public static readonly string[] Settings =
-        ["user", "workdir", "tmpfs", "shm", "init", "seccomp", "mount", "device", "capability", "file-capabilities"];
+    [
+        "user", "workdir", "tmpfs", "shm", "init", "seccomp", "mount", "device", "capability", "file-capabilities",
+        "read-only", "drop-capabilities", "folder", "file-links",
+    ];
 
     /// <summary>The settings that a block may have several times.</summary>
-    public static readonly string[] Repeatable = ["tmpfs", "mount", "device", "capability", "ulimit"];
-
-    private static readonly string[] Capabilities =
-    [
-        "AUDIT_CONTROL", "AUDIT_READ", "AUDIT_WRITE", "BLOCK_SUSPEND", "BPF", "CHECKPOINT_RESTORE", "CHOWN", "DAC_OVERRIDE",
-        "DAC_READ_SEARCH", "FOWNER", "FSETID", "IPC_LOCK", "IPC_OWNER", "KILL", "LEASE", "LINUX_IMMUTABLE", "MAC_ADMIN", "MAC_OVERRIDE",
-        "MKNOD", "NET_ADMIN", "NET_BIND_SERVICE", "NET_BROADCAST", "NET_RAW", "PERFMON", "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYSLOG",
-        "SYS_ADMIN", "SYS_BOOT", "SYS_CHROOT", "SYS_MODULE", "SYS_NICE", "SYS_PACCT", "SYS_PTRACE", "SYS_RAWIO", "SYS_RESOURCE", "SYS_TIME",
-        "SYS_TTY_CONFIG", "WAKE_ALARM",
-    ];
+    public static readonly string[] Repeatable = ["tmpfs", "mount", "device", "capability", "folder", "ulimit"];
 
     private readonly ValueParser _values = new(tokens);
     private readonly ResourceParser _resources = new(tokens);
+    private readonly RightsParser _rights = new(tokens);
     private readonly List<(Token At, string Path)> _targets = [];
+    private Token? _fileLinks;
 
     /// <summary>Whether this class reads the line whose first word has just been taken.</summary>
     public bool Reads(string setting) =>
@@ -49,6 +45,10 @@ internal sealed class ContainerParser(TokenReader tokens)
             "mount" => before with { Mounts = [.. before.Mounts, Mount()] },
             "device" => before with { Devices = [.. before.Devices, Device()] },
             "capability" => before with { Capabilities = [.. before.Capabilities, Capability(before)] },
+            "read-only" => before with { IsReadOnly = true },
+            "drop-capabilities" => before with { DroppedCapabilities = _rights.DroppedCapabilities() },
+            "folder" => before with { FileFolders = [.. before.FileFolders, Target(tokens.Next, Absolute("folder \"/etc/app\""))] },
+            "file-links" => before with { HasFileLinks = FileLinks(word) },
             _ => ImageCheck(before),
         };
         return program with { Container = after with { Words = [.. before.Words, words] } };
@@ -61,9 +61,18 @@ internal sealed class ContainerParser(TokenReader tokens)
         {
             if (program.AllVolumes.Any(volume => volume.Path == path) || program.Folders.Any(folder => folder.Path == path))
                 tokens.Report(at, $"A volume or a folder is at {at.Quoted} too.", "Change or remove one of the two lines.");
-            if (program.Files.FirstOrDefault(file => IsWithin(file.Path, path))?.Path is { } hidden)
+            if (program.Files.FirstOrDefault(file => Hides(program.Container, path, file.Path))?.Path is { } hidden)
                 tokens.Report(at, $"{at.Quoted} would hide the file {hidden}.", "Put the file somewhere else.");
         }
+        if (_fileLinks is { } line && program is { Container.HasFileLinks: false, ChangeSignal: not null })
+            tokens.Report(line, "Without links, the program would not see a changed file.", "Remove this line, or the one with 'on change'.");
+    }
+
+    // A file can be in a 'folder', and can be mounted into a tmpfs.
+    private static bool Hides(ContainerSettings container, string target, string file)
+    {
+        var holdsFiles = container.FileFolders.Contains(target) || (container.HasFileLinks is false && container.Tmpfs.Any(it => it.Path == target));
+        return IsWithin(file, target) && (file == target || !holdsFiles);
     }
 
     private static bool IsWithin(string inner, string outer) => $"{inner}/".StartsWith($"{outer}/", StringComparison.Ordinal);
@@ -87,13 +96,14 @@ internal sealed class ContainerParser(TokenReader tokens)
         return tokens.Next.Text == "\"/\"" ? _values.PlainString("a path in quotes", Example) : Absolute(Example);
     }
 
-    private (string, long) Tmpfs()
+    private TmpfsLine Tmpfs()
     {
         const string Example = "tmpfs \"/tmp\" 256MiB";
         var (token, path) = (tokens.Next, Absolute(Example));
         if (path == "/dev/shm")
             throw new SyntaxException(token, "Every container has /dev/shm.", "Set its size with: shm 1GiB");
-        return (Target(token, path), tokens.AtLineEnd || tokens.Next.Is("}") ? 0 : Size(Example));
+        var hasSize = !tokens.AtLineEnd && !tokens.Next.Is("}") && tokens.Next.Kind != TokenKind.Word;
+        return _rights.WithOptions(new(Target(token, path), hasSize ? Size(Example, RightsParser.TmpfsOptions) : 0));
     }
 
     private MountLine Mount()
@@ -153,10 +163,8 @@ internal sealed class ContainerParser(TokenReader tokens)
 
     private string Capability(ContainerSettings before)
     {
-        const string Example = "capability NET_ADMIN";
         var token = tokens.Next;
-        var name = Array.Find(Capabilities, it => tokens.TryTake(it) || tokens.TryTake($"CAP_{it}"))
-            ?? throw tokens.Unexpected("the name of a capability", Example, Capabilities);
+        var name = _rights.Capability("capability NET_ADMIN");
         return before.Capabilities.Contains(name)
             ? throw new SyntaxException(token, $"The block already has 'capability {name}'.", "Remove one of the two lines.")
             : name;
@@ -171,13 +179,19 @@ internal sealed class ContainerParser(TokenReader tokens)
         return before with { HasImageCheck = isWanted, CheckPeriod = period };
     }
 
+    private bool FileLinks(Token word)
+    {
+        _fileLinks = word;
+        return Switch(word);
+    }
+
     private bool Switch(Token word) =>
         tokens.TryTake("on") || (tokens.TryTake("off") ? false : throw tokens.Unexpected("'on' or 'off'", $"{word.Text} on", "on", "off"));
 
-    private long Size(string example)
+    private long Size(string example, params string[] before)
     {
         var number = tokens.Next;
-        var bytes = number.Kind == TokenKind.Number ? _values.Size() : throw tokens.Unexpected("a size", example);
+        var bytes = number.Kind == TokenKind.Number ? _values.Size(before) : throw tokens.Unexpected("a size", example);
         // The kernel would take the size 0 for no limit.
         return bytes >= MinSizeBytes ? bytes : throw new SyntaxException(number, "No file fits into that.", "Write at least 4KiB.");
     }

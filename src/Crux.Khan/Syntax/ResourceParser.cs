@@ -37,7 +37,12 @@ internal sealed class ResourceParser(TokenReader tokens)
         if (path is [not '/', ..])
             throw new SyntaxException(token, $"{token.Quoted} is not an absolute path.", $"For example: {Example}");
         DemandNew(name, "volume", [.. program.AllVolumes], it => it.Name == name.Text || (path.Length > 0 && it.Path == path));
-        var isReadOnly = isShared && tokens.TryTake("read-only");
+        var isReadOnly = tokens.TryTake("read-only");
+        if (isReadOnly && !isShared)
+        {
+            var container = program.Container with { ReadOnlyVolumes = [.. program.Container.ReadOnlyVolumes, name.Text] };
+            program = program with { Container = container with { Words = [.. container.Words, "read-only"] } };
+        }
         if (path.Length > 0 && tokens.TryTake("from"))
         {
             tokens.Expect("image", "volume data at \"/var/lib/db\" from image");
@@ -57,7 +62,9 @@ internal sealed class ResourceParser(TokenReader tokens)
         var line = tokens.TryTake("=")
             ? new FileLine(path, "", null) { Text = values.Template("the file's text in quotes", "file \"key\" = \"${secret.key}\"", mayBeSecret: true) }
             : new FileLine(path, Source("A template", Example), null) { IsVerbatim = tokens.TryTake("verbatim") };
-        return tokens.TryTake("mode") ? line with { Mode = Mode() } : line;
+        if (tokens.TryTake("mode"))
+            line = line with { Mode = Mode() };
+        return tokens.TryTake("owner") ? line with { Owner = new RightsParser(tokens).Owner() } : line;
     }
 
     public (string, string) Folder(ProgramSettings program)

@@ -52,11 +52,11 @@ internal sealed class ValueParser(TokenReader tokens)
     }
 
     /// <summary>A size with a unit, which may stand apart from its number.</summary>
-    /// <param name="before">A word that may follow it.</param>
-    public long Size(string before = "")
+    /// <param name="before">The words that may follow it.</param>
+    public long Size(params string[] before)
     {
         var number = tokens.Expect(TokenKind.Number, "a size", "memory 128MiB");
-        return TryParseSize(number.Text + (tokens.Next.Kind == TokenKind.Word && !tokens.Next.Is(before) ? tokens.Take().Text : ""))
+        return TryParseSize(number.Text + (tokens.Next.Kind == TokenKind.Word && !before.Any(tokens.Next.Is) ? tokens.Take().Text : ""))
             ?? throw new SyntaxException(number, $"{number.Quoted} is not a size.", "Write a number with a unit from K to T, such as 128MiB or 1.5GiB.");
     }
 
