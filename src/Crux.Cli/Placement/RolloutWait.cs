@@ -18,6 +18,12 @@ internal sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
         if (state.Services is not [{ Rollout: { } rollout } service])
             return new WaitVerdict(false, "") { Problem = "No list runs the service any more. See 'crux lists'." };
         _numbers.TryAdd(service.Name, rollout.Summary.Number);
+        if (WaitsForCount(service))
+        {
+            var problem = $"The update of {service.Name} has not ended, because its count is 0. It goes on after 'crux scale'.";
+            return new WaitVerdict(false, "") { Problem = problem, ShowsInstances = false };
+        }
+
         // A first start or a revert has no way back, so its instances are judged here.
         var verdict = Judge(state) ?? (IsUnderWay(service) || service.Ready < service.Wanted || WaitVerdict.FindEndedServer(state) is not null
             ? WaitVerdict.OfServices(state, 1) with { IsDone = false }
@@ -35,12 +41,14 @@ internal sealed class RolloutWait(bool isRevertWanted, string? wanted = null)
 
     private static bool IsUnderWay(ServiceState service) => service.Rollout.Summary.Phase is RolloutPhase.Rolling or RolloutPhase.Reverting;
 
+    private static bool WaitsForCount(ServiceState service) => service.Rollout.WaitsFor == RolloutStates.WaitsForCount;
+
     private List<ServiceState> Awaited(PlacementState state) => [.. state.Services.Where(it => it.Rollout is not null && _numbers.ContainsKey(it.Name)).OrderByDescending(IsUnderWay)];
 
     // Null once no rollout is left to wait for.
     private WaitVerdict? Judge(PlacementState state)
     {
-        var moving = Awaited(state).FindAll(service => IsUnderWay(service) && service.Rollout.Summary.From.Length > 0);
+        var moving = Awaited(state).FindAll(service => IsUnderWay(service) && service.Rollout.Summary.From.Length > 0 && !WaitsForCount(service));
         var problem = state.Services.Select(RolloutText.Refusal).Concat(Awaited(state).Select(FindProblem)).FirstOrDefault(text => text is not null);
         if (problem is null && moving.Count > 0 && WaitVerdict.FindStray(state) is { } stray)
             return new WaitVerdict(false, "") { MayPass = true, Problem = stray };

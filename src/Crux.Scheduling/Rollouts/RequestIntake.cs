@@ -1,6 +1,7 @@
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
+using Crux.Khan.Model;
 using Crux.Scheduling.Nodes;
 
 namespace Crux.Scheduling.Rollouts;
@@ -69,7 +70,7 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
 
     private void Begin(RolloutRecord record, ServiceVersions versions, IReadOnlyList<PlacedInstance> instances, Release release, ListedService next, string cause)
     {
-        var hasWorked = record.IsUnderWay && !record.MovesCallers ? instances.Any(it => it.IsReady || it.State == InstanceStates.Unknown) : instances.Count > 0;
+        var hasWorked = HasWayBack(record, instances, next.Statement);
         // A version that was still on its way is no way back.
         var (back, stable) = !hasWorked ? (null, null) : record.IsGuarded ? (record.Previous, versions.Previous) : (record.Effective, versions.Effective);
         var isReturn = stable?.Digest == next.Digest;
@@ -83,6 +84,18 @@ internal sealed class RequestIntake(Catalog catalog, Func<ListedService, string?
             record.History.RemoveAt(MaxHistory);
         (record.Target, record.Previous, record.Wave, record.Paused) = (release, stable is null || isReturn ? null : back, 0, false);
         record.Current = Summary(record.Current.Number + 1, cause, (isReturn ? versions.Effective : stable)?.Instance ?? "", next);
+    }
+
+    private static bool HasWayBack(RolloutRecord record, IReadOnlyList<PlacedInstance> instances, Service next)
+    {
+        if (record.IsUnderWay && !record.MovesCallers)
+            return instances.Any(it => it.IsReady || it.State == InstanceStates.Unknown);
+        // A count of 0 ends no trial, and takes the place of no promotion.
+        if (record.IsGuarded || next.Program.Update.Steps.Any(step => step.NeedsPromotion))
+            return true;
+        // Otherwise the old version must not return with the count: its data may have been migrated meanwhile.
+        var isStopped = next is { On: null, Min: 0, Count: Count.Number { Value: 0 } };
+        return instances.Count > 0 && !isStopped;
     }
 
     private RolloutSummary Summary(long number, string cause, string from, ListedService next) =>

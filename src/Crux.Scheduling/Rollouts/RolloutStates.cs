@@ -14,6 +14,9 @@ public static class RolloutStates
     /// <summary>It is complete on all reachable nodes, but an unreachable one may still run the old version.</summary>
     public const string Unconfirmed = "unconfirmed";
 
+    /// <summary>The <see cref="RolloutState.WaitsFor"/> of a service without instances.</summary>
+    public const string WaitsForCount = "its count is 0, and the update goes on when it has instances again";
+
     /// <summary>The names of <see cref="RolloutState.Rungs"/>.</summary>
     public static IReadOnlyList<string> Rungs { get; } = ["held", "started", "serving", "preferred", "drained", "gone"];
 

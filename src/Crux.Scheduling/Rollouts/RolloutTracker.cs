@@ -67,8 +67,11 @@ internal sealed class RolloutTracker
         var passesAt = wave is { IsFull: true } && wave.Approved.Count < facts.Plan.Slots.Count ? PassesAt(facts, record, wave, now) : Instant.Never;
         var needsPromotion = facts.Policy.StepOf(record.Wave).NeedsPromotion && wave?.OnTrial.Count > 0;
         var fault = FindFault(facts, step);
-        var doneAt = _watch.EndsAt(facts, record.IsGuarded, ladder.IsComplete, now);
-        var isExcused = isHolding || record.Paused || facts.Envoy?.HasPermitted == true || Instant.Min(passesAt, doneAt) != Instant.Never;
+        // With no instance, nothing has tried the new version. To end now would promote it for the next count.
+        var isStopped = record.IsGuarded && facts.Plan.Wanted == 0;
+        var isComplete = ladder.IsComplete && !isStopped;
+        var doneAt = _watch.EndsAt(facts, record.IsGuarded, isComplete, now);
+        var isExcused = isHolding || record.Paused || isStopped || facts.Envoy?.HasPermitted == true || Instant.Min(passesAt, doneAt) != Instant.Never;
         var isOverdue = IsOverdue(facts, (record.Wave, ladder.Rungs.Sum()), isExcused, now);
         if (isOverdue && fault is not null && record.IsGuarded)
             _failure ??= fault with { Reason = $"no progress for {facts.Policy.Deadline.TotalSeconds:0} s: {fault.Reason}" };
@@ -79,7 +82,7 @@ internal sealed class RolloutTracker
         // A revert does not wait for the old version to recover from troubles of its own.
         else if (doneAt <= now || (record.IsBackwards && ladder.IsClean && step.Starts.Count == 0 && !facts.Instances.Any(IsComing)))
             (next.Current.Phase, next.Current.EndedUnixMs, next.Current.Instances) = (record.IsBackwards ? RolloutPhase.Reverted : RolloutPhase.Done, nowUnixMs, ladder.Rungs[^1]);
-        else if (ladder.IsComplete)
+        else if (isComplete)
             Due = doneAt;
         else if (!needsPromotion && passesAt <= now)
             next.Wave++;
@@ -94,7 +97,8 @@ internal sealed class RolloutTracker
         State.Rungs.AddRange(ladder.Rungs);
         State.UnknownNodes.AddRange(RolloutHosts.Unreachable(record, facts).Select(host => host.Name));
         State.WaitsFor = record.Paused ? $"paused until 'crux update resume {facts.Service.Name}'"
-            : ladder.IsComplete && _failure is null ? $"all serve, and the new version is watched for {facts.Policy.Watch.TotalSeconds:0.#} s"
+            : isStopped ? RolloutStates.WaitsForCount
+            : isComplete && _failure is null ? $"all serve, and the new version is watched for {facts.Policy.Watch.TotalSeconds:0.#} s"
             : passesAt == Instant.Never ? (_failure ?? fault)?.Reason ?? FindDelay(facts, step)
             : needsPromotion ? $"the canary serves until 'crux update promote {facts.Service.Name}'"
             : $"wave {record.Wave + 1} is on trial for {Math.Max(1, Math.Ceiling((passesAt - now).TotalSeconds))} s more";
