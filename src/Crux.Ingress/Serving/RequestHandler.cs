@@ -22,7 +22,11 @@ internal sealed class RequestHandler(
         // To close a connection between two requests could lose one that is on its way.
         if (retiring.IsCancellationRequested)
             context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
-        var path = request.Path.Value ?? "";
+        var line = context.Features.GetRequiredFeature<IHttpRequestFeature>();
+        var read = RequestPath.Read(line.RawTarget);
+        var path = read?.Judged ?? request.Path.Value ?? "";
+        // The service gets this, and so the path by which its route is chosen.
+        line.RawTarget = read?.Target ?? "";
         if (path == HealthPath)
         {
             var isUnfit = site.Table.Draining || server.LacksPort;
@@ -33,9 +37,12 @@ internal sealed class RequestHandler(
         var (client, isSecure) = site.Forwarded.Rewrite(request.Headers, connection.Address, connection.Text, connection.IsTls);
         var name = RouteTable<ServedRoute>.NameOf(request.Headers.Host.ToString());
         var token = FindToken(site, name, path);
-        var route = token is null ? site.Routes.Find(name, path) : null;
+        var isRefused = read is null || site.Routes.IsAmbiguous(name, read.Value);
+        var route = token is null && !isRefused ? site.Routes.Find(name, path) : null;
         var outcome = new Outcome(null, 0, "");
-        if (token is not null)
+        if (isRefused)
+            await AnswerAsync(context, StatusCodes.Status400BadRequest);
+        else if (token is not null)
             await AnswerAsync(context, StatusCodes.Status200OK, $"{token}.{site.Table.Thumbprint}");
         else if (route is null)
             await AnswerAsync(context, StatusCodes.Status404NotFound);

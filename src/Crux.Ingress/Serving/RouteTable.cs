@@ -27,6 +27,16 @@ internal sealed class RouteTable<T>(IEnumerable<(string Host, string Path, T Val
     /// <param name="path">Decoded, and without dot segments.</param>
     public T? Find(string name, string path) => FindIn(name, path) ?? (HostNames.WildcardOf(name) is { } wildcard ? FindIn(wildcard, path) : null);
 
+    /// <summary>Whether a service could take the path for one that another route has, or none.</summary>
+    public bool IsAmbiguous(string name, RequestPath path)
+    {
+        // Where the path decides nothing, the service may read it as it likes.
+        var hasPaths = HasPaths(name) || (HostNames.WildcardOf(name) is { } wildcard && HasPaths(wildcard));
+        return hasPaths && path.IsAmbiguous(reading => Find(name, reading));
+    }
+
+    private bool HasPaths(string host) => _byHost.GetValueOrDefault(host) is [{ Path.Length: > 0 }, ..];
+
     private T? FindIn(string host, string path)
     {
         foreach (var (prefix, value) in _byHost.GetValueOrDefault(host, []))

@@ -58,6 +58,8 @@ internal sealed class RouteStory(WebSite site)
         Assert.Equal("one 1.1\none 2\n", (await client.RunAsync(
             $"for v in 1.1 2; do echo $({Curl} --http$v -w '%{{http_version}}' https://shop.internal/); done")));
         Assert.Equal("one /mega/a%252Fb?c=%20\n", await client.RunAsync($"{Curl} 'https://shop.internal/mega/a%252Fb?c=%20'"));
+        Assert.Equal("one /mega/a\none /mega/b\n400 Bad Request\n", await client.RunAsync(
+            $"for path in /idle/../mega/a https://shop.internal/idle/%2e%2e/mega/b /mega/..%2Fidle; do {Curl} --http1.1 --request-target $path https://shop.internal; done"));
         Assert.Equal("one\none\none\n", await client.RunAsync(
             $"{Curl} -H 'Host: SHOP.Internal.:443' https://shop.internal/; LANG=C.UTF-8 {Curl} https://bücher.internal/ https://xn--bcher-kva.internal"));
         Assert.Equal("box1-0\n", await client.RunAsync($"{Curl} https://a.wild.example/"));
