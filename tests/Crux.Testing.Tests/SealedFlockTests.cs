@@ -23,6 +23,33 @@ public sealed class SealedFlockTests
         await flock.UntilAsync(async () => await AskAsync(web) == StatusCode.PermissionDenied && await AskAsync(batch) == StatusCode.OK, "the service to hear of it", Stop);
     }
 
+    [Theory]
+    [InlineData(27)]
+    [InlineData(28)]
+    public async Task The_services_of_a_node_that_joins_take_no_call_before_it_has_the_rules(ulong seed)
+    {
+        await using var flock = await TestFlock.StartAsync(nodes: 3, seed, cancellationToken: Stop);
+        var newcomer = flock.Nodes[2];
+        await newcomer.StopAsync();
+        await flock.UntilWholeAsync(Stop);
+        await flock.ChangeRulesAsync(["allow web galumph2"], Stop);
+        flock.Partition([flock.Nodes[0], flock.Nodes[1]], [newcomer]);
+        await newcomer.StartAsync(Stop);
+        await using var service = await newcomer.ServeAsync<EchoService>("galumph2_3", cancellationToken: Stop);
+        await using var neighbour = newcomer.ChannelTo("galumph2", options => options.ClientName = "batch");
+        await using var web = flock.Nodes[0].ChannelTo("galumph2", options => options.ClientName = "web");
+        await using var batch = flock.Nodes[0].ChannelTo("galumph2", options => options.ClientName = "batch");
+        // Alone and not sealed, it has no rules to obey.
+        await flock.UntilAsync(async () => await AskAsync(neighbour) == StatusCode.OK, "a call on the lone node", Stop);
+
+        // From this moment the flock's callers could reach it. The neighbour needs no look-up, and so is the first.
+        flock.Heal();
+        await flock.UntilAsync(() => newcomer.View.Members.Length > 1, "the node to join", Stop);
+        Task<StatusCode>[] calls = [AskAsync(neighbour), AskAsync(batch), AskAsync(web)];
+        await flock.UntilAsync(() => calls.All(call => call.IsCompleted), "the answers", Stop);
+        Assert.Equal([StatusCode.PermissionDenied, StatusCode.PermissionDenied, StatusCode.OK], await Task.WhenAll(calls));
+    }
+
     [Fact]
     public async Task A_node_that_is_revoked_is_called_by_nobody_and_calls_nobody()
     {

@@ -24,7 +24,7 @@ internal sealed class CallGate
     private readonly ServiceReporter _reporter;
     private readonly CallReports _reports;
     private readonly LiveCalls _live = new();
-    private readonly TaskCompletionSource _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Told? _current;
 
     /// <param name="link">The way to the node.</param>
@@ -62,7 +62,7 @@ internal sealed class CallGate
             Refuse(context, StatusCode.Unavailable, "This connection's key was signed for an old key of this service: call on a new one.", notProcessed: true);
             return;
         }
-        var current = _current ?? await FirstWordAsync(context.RequestAborted);
+        var current = _told.Task.IsCompleted ? _current : await FirstWordAsync(context.RequestAborted);
         if (current is null)
         {
             Refuse(context, StatusCode.Unavailable, "This service's node has not said yet who may call it.", notProcessed: true);
@@ -119,6 +119,7 @@ internal sealed class CallGate
         catch (Exception late) when (late is TimeoutException or OperationCanceledException)
         {
             // The caller is told, or gone.
+            return null;
         }
         return _current;
     }
@@ -135,6 +136,14 @@ internal sealed class CallGate
     {
         if (reply.Targets.Count != _targets.Length)
             return;
+        if (reply.Pending)
+        {
+            // Running calls began before the node joined. They are judged when the rules come.
+            if (_told.Task.IsCompleted)
+                _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            return;
+        }
+
         var group = reply.Group;
         var told = new Told([.. _targets.Zip(reply.Targets, (target, rules) => new Target(
             new TrustParty(target.Group.Length > 0 ? target.Group : group, target.Instance), RuleReader.Compile(rules)))]);

@@ -86,6 +86,7 @@ public sealed partial class FlockMachine
     {
         Roster = _orders.Roster,
         Orders = RememberedOrders,
+        HasAllOrders = _state.Admission.IsCurrent || _state.SawSealing,
     };
 
     /// <summary>Takes an operator's order, does it, and tells everybody. One that was taken before is taken again, and nothing happens.</summary>

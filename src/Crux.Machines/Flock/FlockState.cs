@@ -49,6 +49,9 @@ internal sealed class FlockState
     /// <summary>The uuid that the flock was sealed under; 0 while it is not sealed.</summary>
     public Id128 Uuid { get; set; }
 
+    /// <summary>Whether this node was a member when the flock was sealed, in this life. No rule is older than that.</summary>
+    public bool SawSealing { get; set; }
+
     /// <summary>Stands for <see cref="Uuid"/> in introductions; 0 while the flock is not sealed.</summary>
     public ulong SealTag => TagOf(Uuid);
 

@@ -51,6 +51,9 @@ public sealed class TrustMachine
     /// <summary>The order whose set has not come yet; null where none is missing.</summary>
     public OperatorOrder? Wanted => _wanted;
 
+    /// <summary>Unless it is complete, <see cref="Current"/> may allow what the flock forbids, and no call may pass.</summary>
+    public Arrival Arrival { get; private set; }
+
     /// <summary>When <see cref="Tick"/> is due.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
@@ -115,6 +118,15 @@ public sealed class TrustMachine
         if (_wanted?.Lineage != lineage)
             (_wanted, NextDeadline) = (null, Instant.Never);
         _offers.RemoveAll(offer => offer.Order.Lineage != lineage);
+    }
+
+    /// <summary>Takes all that a node knows which has just entered its flock. Call it again while it awaits orders.</summary>
+    public void Arrive(Instant now, FlockAuthority flock, TrustOutbox outbox)
+    {
+        ArgumentNullException.ThrowIfNull(flock);
+        foreach (var order in flock.Orders.Where(order => IsOf(order, flock)))
+            Learn(now, order, outbox);
+        Arrival = !flock.HasAllOrders ? Arrival.AwaitingOrders : _wanted is null ? Arrival.Complete : Arrival.AwaitingSet;
     }
 
     /// <summary>Asks somebody, where that is due.</summary>
@@ -235,5 +247,7 @@ public sealed class TrustMachine
         _offers.RemoveAll(offer => !IsNewer(offer.Order, rules.Order));
         if (_wanted is { } wanted && !IsNewer(wanted, rules.Order))
             (_wanted, NextDeadline) = (null, Instant.Never);
+        if (Arrival == Arrival.AwaitingSet && _wanted is null)
+            Arrival = Arrival.Complete;
     }
 }

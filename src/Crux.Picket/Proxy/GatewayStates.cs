@@ -98,7 +98,10 @@ internal sealed class GatewayStates(NodeContext node)
             return;
         var peers = source.Peers?.SelectMany(horde => horde.Select(
             peer => new PeerRule { Horde = horde.Key, Group = peer.Group, Exports = { peer.Exports }, Foreign = peer.IsForeign }));
-        var rules = source.IsBlind ? null : new Rules { Set = UnsafeByteOperations.UnsafeWrap(source.Set.Bytes) };
+        // But what it had before the node joined is void, and an empty message says so.
+        var rules = source.IsArriving ? new Rules()
+            : source.IsBlind ? null
+            : new Rules { Set = UnsafeByteOperations.UnsafeWrap(source.Set.Bytes) };
         _rules = (source, rules, peers is null ? null : new() { Rules = { peers } });
     }
 }

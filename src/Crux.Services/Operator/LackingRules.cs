@@ -7,6 +7,12 @@ internal static class LackingRules
 {
     public static IEnumerable<Finding> Of(RulesInForce rules)
     {
+        if (rules is { IsArriving: true, IsMissing: false })
+        {
+            yield return new("rules-missing", true, "This node has just joined, and its services take no calls until it knows the flock's rules.",
+                "That takes seconds. If this persists, it has no keys or the flock has no leader: see 'crux key show' and 'crux leader'.");
+        }
+
         if (rules.IsMissing)
         {
             yield return new("rules-missing", true,

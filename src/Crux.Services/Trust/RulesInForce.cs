@@ -20,6 +20,9 @@ public sealed record RulesInForce(SignedRules? Source, bool IsMissing, string? N
     /// <summary>What holds.</summary>
     public RuleSet Set => Source?.Rules ?? RuleSet.Empty;
 
-    /// <summary>There are rules, and this node has none at all: nobody can say what they forbid.</summary>
-    public bool IsBlind => Source is null && IsMissing;
+    /// <summary>The node has just joined a sealed flock, and does not know its rules yet. What it has told services before is void.</summary>
+    public bool IsArriving { get; init; }
+
+    /// <summary>There are rules, or may be, and this node has none of them: nobody can say what they forbid.</summary>
+    public bool IsBlind => IsArriving || (Source is null && IsMissing);
 }

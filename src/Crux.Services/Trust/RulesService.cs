@@ -36,11 +36,14 @@ internal sealed class RulesService(RuleBoard board, CallLog log, IGroupView view
         {
             await foreach (var rules in board.WatchAsync(life.Token))
             {
-                if (rules.IsBlind)
+                // A service that was told rules before the node joined must not apply those to the new flock.
+                if (rules.IsBlind && !(rules.IsArriving && told != default))
                     continue;
                 var concerning = RuleShape.ToProto(rules.Set, targets, horde.Length > 0 ? rules.PeersOf(horde) : null)
                     ?? throw RpcFault.Exhausted($"The rules about these {targets.Count} services are more than one answer may be: serve them in several processes, or have fewer rules about '*'.");
                 var reply = new WatchRulesReply { Group = horde.Length > 0 ? horde : view.Current.Group, Targets = { concerning } };
+                if (rules.IsArriving)
+                    Withdraw(reply);
                 // A change elsewhere is no news here, and its number alone is not worth a message.
                 var news = Fingerprint.Of(reply);
                 if (news == told)
@@ -54,6 +57,17 @@ internal sealed class RulesService(RuleBoard board, CallLog log, IGroupView view
         {
         }
         life.ThrowIfNodeStops();
+    }
+
+    // A library that does not know 'pending' refuses all calls by these.
+    private static void Withdraw(WatchRulesReply reply)
+    {
+        reply.Pending = true;
+        foreach (var target in reply.Targets)
+        {
+            target.Mode = RuleMode.Strict;
+            target.Rules.Clear();
+        }
     }
 
     public override Task<ReportCallsReply> Report(ReportCallsRequest request, ServerCallContext context)

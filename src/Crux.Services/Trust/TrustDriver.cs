@@ -30,6 +30,9 @@ public sealed class TrustDriver : IAsyncDisposable
     /// <summary>How long an operator waits for a disk.</summary>
     public static readonly TimeSpan DiskPatience = TimeSpan.FromSeconds(3);
 
+    /// <summary>How often a node that has just joined looks whether it has all orders.</summary>
+    private static readonly TimeSpan ArrivalPeriod = TimeSpan.FromMilliseconds(50);
+
     private readonly TrustMachine _machine;
     private readonly TrustOutbox _outbox = new();
     private readonly IGroupStore _store;
@@ -44,6 +47,7 @@ public sealed class TrustDriver : IAsyncDisposable
     private SignedRules? _unkept;
     private readonly CancellationTokenSource _stopping = new();
     private Task _fetching = Task.CompletedTask;
+    private Task _arriving = Task.CompletedTask;
     private string? _notKept;
     private Instant _writeDue = Instant.Never;
 
@@ -71,7 +75,13 @@ public sealed class TrustDriver : IAsyncDisposable
         if (lineage != 0)
             _machine.Enter(lineage);
         // Before anybody can ask: a node that knows of rules and has lost them must not answer as one that has none.
-        Step(() => _machine.Recall(clock.Now(), remembered, _outbox));
+        Step(() =>
+        {
+            _machine.Recall(clock.Now(), remembered, _outbox);
+            // Every sealed flock has an order. So this node was stopped between its joining and the first of them.
+            if (lineage != 0 && kept is null && remembered.Count == 0)
+                _machine.Arrive(clock.Now(), new("", "", lineage, 0, default) { HasAllOrders = false }, _outbox);
+        });
     }
 
     /// <summary>Where the rules are put up.</summary>
@@ -101,14 +111,33 @@ public sealed class TrustDriver : IAsyncDisposable
     }
 
     /// <summary>Starts the loop.</summary>
-    public void Start() => _loop.Start();
+    public void Start()
+    {
+        if (_machine.Arrival == Arrival.AwaitingOrders)
+            _arriving = Task.Run(AwaitOrdersAsync);
+        _loop.Start();
+    }
 
     /// <summary>Takes an order that the flock has authenticated; orders of other kinds are none of its business.</summary>
     public Task LearnAsync(OperatorOrder order, CancellationToken cancellationToken) =>
         order.Kind == OrderKind.Rules ? HearAsync(now => _machine.Learn(now, order, _outbox), cancellationToken) : Task.CompletedTask;
 
     /// <summary>This node is of the flock with this uuid from now on; rules of another one hold no more.</summary>
-    public Task EnterAsync(Id128 lineage, CancellationToken cancellationToken) => HearAsync(_ => _machine.Enter(lineage), cancellationToken);
+    public async Task EnterAsync(Id128 lineage, CancellationToken cancellationToken)
+    {
+        var authority = await FindAuthorityAsync(cancellationToken) ?? new("", "", lineage, 0, default) { HasAllOrders = false };
+        await HearAsync(Enter, cancellationToken);
+
+        // In one step, so that the board is never without both the old flock's rules and the wait for the new ones.
+        void Enter(Instant now)
+        {
+            var wasAwaiting = _machine.Arrival == Arrival.AwaitingOrders;
+            _machine.Enter(lineage);
+            _machine.Arrive(now, authority, _outbox);
+            if (_machine.Arrival == Arrival.AwaitingOrders && !wasAwaiting)
+                _arriving = Task.Run(AwaitOrdersAsync, CancellationToken.None);
+        }
+    }
 
     /// <summary>Takes a set of rules and the operator's order for it, and gives the order to the flock.</summary>
     /// <returns>Why not, and what to do; null where it is taken.</returns>
@@ -156,8 +185,34 @@ public sealed class TrustDriver : IAsyncDisposable
         await _stopping.CancelAsync();
         await _loop.DisposeAsync();
         await _fetching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _arriving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _keeping;
         _stopping.Dispose();
+    }
+
+    // Null if the flock's machine stops or is too busy.
+    private async Task<FlockAuthority?> FindAuthorityAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _desk.GetAuthorityAsync(cancellationToken);
+        }
+        catch (InvalidOperationException)
+        {
+            return null;
+        }
+    }
+
+    private async Task AwaitOrdersAsync()
+    {
+        using var timer = new PeriodicTimer(ArrivalPeriod, _clock.Time);
+        while (await timer.WaitForNextTickAsync(_stopping.Token))
+        {
+            if (await FindAuthorityAsync(_stopping.Token) is not { HasAllOrders: true } authority)
+                continue;
+            await HearAsync(now => _machine.Arrive(now, authority, _outbox), _stopping.Token);
+            return;
+        }
     }
 
     private async Task HearAsync(Action<Instant> news, CancellationToken cancellationToken)
@@ -255,7 +310,8 @@ public sealed class TrustDriver : IAsyncDisposable
         Show();
     }
 
-    private void Show() => Board.Show(new(_machine.Current, _machine.Wanted is not null, _notKept));
+    private void Show() =>
+        Board.Show(new(_machine.Current, _machine.Wanted is not null, _notKept) { IsArriving = _machine.Arrival != Arrival.Complete });
 
     private async Task FetchAsync(NodeId node)
     {

@@ -262,6 +262,7 @@ internal sealed class Births
     {
         _writing = null;
         (_record, _absorb) = (written.Record, written.Absorb);
+        _state.SawSealing = _record is not null && _absorb is null && _pending.Order?.Digest == _record.Order.Digest;
         _pending.End();
         _state.Uuid = _record?.Uuid ?? 0;
         _holders.Clear();

@@ -11,6 +11,9 @@ public sealed record FlockAuthority(string Bloc, string Flock, Id128 Lineage, ul
     /// <summary>Who may give orders beside the root key.</summary>
     public OperatorRoster Roster { get; init; } = OperatorRoster.Empty;
 
+    /// <summary>False while the node may lack orders that the flock has, as after it has joined.</summary>
+    public bool HasAllOrders { get; init; } = true;
+
     /// <summary>The orders that are remembered, oldest first.</summary>
     public IReadOnlyList<OperatorOrder> Orders { get; init; } = [];
 }
