@@ -69,7 +69,7 @@ public sealed class DashboardTests
         Assert.Equal(HttpStatusCode.OK, await AskAsync(HttpMethod.Get, "/api/status", session));
         Assert.Equal(HttpStatusCode.Unauthorized, await AskAsync(HttpMethod.Get, "/api/status", "guess"));
         Assert.Equal(HttpStatusCode.Unauthorized, await AskAsync(HttpMethod.Post, "/api/session", usedLink.Split('=')[1]));
-        Assert.Equal(HttpStatusCode.BadRequest, await AskAsync(HttpMethod.Get, "/api/rollout?service=s1&action=revert", session));
+        Assert.Equal(HttpStatusCode.BadRequest, await AskAsync(HttpMethod.Post, "/api/rollout?service=s1&action=revert", session));
         foreach (var (header, value) in new[] { ("Origin", "http://127.0.0.1:1"), ("Origin", "null"), ("Host", "other.example"), ("Sec-Fetch-Site", "same-site") })
             Assert.Equal(HttpStatusCode.Forbidden, await AskAsync(HttpMethod.Get, "/api/status", session, header, value));
     }

@@ -1,15 +1,15 @@
 using Crux.Hordes;
 using Crux.Hordes.Actions;
-using Crux.Intent;
+using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
-using Crux.Placement;
+using Crux.Services.Operator;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 
 namespace Crux.Cli.Api;
 
-/// <summary>Signs the calls of one command that change placement or take a snapshot, so that the node checks the key's role and audits them.</summary>
+/// <summary>Signs each call of one command that changes something, so that the node checks the key's role and audits them.</summary>
 /// <param name="what">The words for the audit trail.</param>
 internal sealed class ActionSigner(ApiTarget target, string what) : Interceptor
 {
@@ -35,8 +35,7 @@ internal sealed class ActionSigner(ApiTarget target, string what) : Interceptor
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
         TRequest request, ClientInterceptorContext<TRequest, TResponse> context, AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
     {
-        var changes = typeof(TResponse) == typeof(IntentReply) && context.Method.Name != "GetRevision";
-        var call = continuation(request, changes ? Sign(request, context) : context);
+        var call = continuation(request, Sign(request, context));
         _lastStatus = call.GetStatus;
         return call;
     }
@@ -44,7 +43,7 @@ internal sealed class ActionSigner(ApiTarget target, string what) : Interceptor
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
         TRequest request, ClientInterceptorContext<TRequest, TResponse> context, AsyncServerStreamingCallContinuation<TRequest, TResponse> continuation)
     {
-        var call = continuation(request, request is Crux.Backups.BackupJob { HasRestore: false } ? Sign(request, context) : context);
+        var call = continuation(request, Sign(request, context));
         _lastStatus = call.GetStatus;
         return call;
     }
@@ -52,30 +51,48 @@ internal sealed class ActionSigner(ApiTarget target, string what) : Interceptor
     public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
         ClientInterceptorContext<TRequest, TResponse> context, AsyncDuplexStreamingCallContinuation<TRequest, TResponse> continuation)
     {
-        var call = continuation(context);
+        var call = continuation(Sign(request: null, context));
         _lastStatus = call.GetStatus;
         return call;
     }
 
-    private ClientInterceptorContext<TRequest, TResponse> Sign<TRequest, TResponse>(TRequest request, ClientInterceptorContext<TRequest, TResponse> context)
+    public override AsyncClientStreamingCall<TRequest, TResponse> AsyncClientStreamingCall<TRequest, TResponse>(
+        ClientInterceptorContext<TRequest, TResponse> context, AsyncClientStreamingCallContinuation<TRequest, TResponse> continuation)
+    {
+        var call = continuation(Sign(request: null, context));
+        _lastStatus = call.GetStatus;
+        return call;
+    }
+
+    // The request is null for a stream of requests.
+    private ClientInterceptorContext<TRequest, TResponse> Sign<TRequest, TResponse>(TRequest? request, ClientInterceptorContext<TRequest, TResponse> context)
         where TRequest : class
         where TResponse : class
     {
+        var needsSignature = ChangingCalls.NeedsSignature(context.Method.FullName, request);
         if (target.KeyPath is null)
-        {
-            // The dashboard of release 0.2.0 steered rollouts without a key.
-            return request is ControlRequest ? context : throw new Failure(ExitCode.Usage, ApiTarget.NoKey);
-        }
-        var headers = context.Options.Headers ?? [];
-        var action = new SignedAction
-        {
-            Method = context.Method.FullName,
-            RequestSha256 = ActionFormat.HashOf((IMessage)request),
-            Horde = headers.GetValue(HordeNames.Header) ?? "",
-            What = what,
-        };
+            return needsSignature ? throw new Failure(ExitCode.Usage, ApiTarget.NoKey) : context;
+
         using var key = OperatorOrders.Read(target.KeyPath);
-        var document = SignedDocument.Sign(key, ActionFormat.Kind, target.FlockId, action.ToByteArray());
-        return new(context.Method, context.Host, context.Options.WithHeaders([.. headers, new(ActionFormat.Header, document)]));
+        Metadata headers = [.. context.Options.Headers ?? [], new(CallerRole.KeyHeader, OperatorRoster.KeyOf(key.PublicKey).ToString())];
+        if (needsSignature)
+        {
+            var action = new SignedAction
+            {
+                Method = context.Method.FullName,
+                RequestSha256 = ActionFormat.HashOf((IMessage?)request),
+                Horde = headers.GetValue(HordeNames.Header) ?? "",
+                What = what + StepOf(typeof(TRequest)),
+            };
+            headers.Add(ActionFormat.Header, SignedDocument.Sign(key, ActionFormat.Kind, target.FlockId, action.ToByteArray()));
+        }
+
+        return new(context.Method, context.Host, context.Options.WithHeaders(headers));
     }
+
+    // An apply makes these calls first, and may be refused afterwards. Their entries must not read as if it had been done.
+    private static string StepOf(Type request) =>
+        request == typeof(Crux.Pastiche.PutRequest) ? ": upload"
+        : request == typeof(Store.Wire.ManifestChange) ? ": new manifest"
+        : "";
 }

@@ -7,7 +7,7 @@ namespace Crux.Cli.Dashboard;
 
 /// <summary>Who this server acts as, and why it may change nothing, if so. It only explains: the node decides at each call.</summary>
 /// <param name="Refusal">Empty if changes are allowed.</param>
-/// <param name="MaySteer">Rollouts need no key.</param>
+/// <param name="MaySteer">Whether rollouts may be steered, which needs what every change needs.</param>
 /// <param name="Audits">False on a node of release 0.2.0, which ignores the signatures of actions.</param>
 internal sealed record AccessView(string Operator, string Role, string Refusal, bool MaySteer, bool Audits)
 {
@@ -21,7 +21,7 @@ internal sealed record AccessView(string Operator, string Role, string Refusal, 
         }
         catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
         {
-            return new("", "", key is null ? ApiTarget.NoKey : "", MaySteer: true, Audits: false);
+            return new("", "", key is null ? ApiTarget.NoKey : "", MaySteer: key is not null, Audits: false);
         }
         var (needed, list) = node.Horde.Length > 0 ? ($"deploy in the horde {node.Horde}", "crux horde operator list") : ("operate", "crux operator list");
         var refusal = reply switch
@@ -32,6 +32,6 @@ internal sealed record AccessView(string Operator, string Role, string Refusal, 
             { CallerMayChange: false } => "This user of the node's socket may only view. Start crux again as root, or with --host.",
             _ => "",
         };
-        return new(reply.Operator, reply.Role, refusal, reply.CallerMayChange && (key is null || reply.KeyMayChange), Audits: true);
+        return new(reply.Operator, reply.Role, refusal, MaySteer: refusal.Length == 0, Audits: true);
     }
 }

@@ -15,7 +15,7 @@ using static Crux.Cli.Dashboard.DashboardAnswers;
 
 namespace Crux.Cli.Dashboard;
 
-/// <summary>Every question that the page asks the flock. The node checks the operator's role, as for any command.</summary>
+/// <summary>Every question that the page asks the flock. None changes anything. The node checks the operator's role, as for any command.</summary>
 /// <remarks>Thread-safe. These are the views of the API, and the routes below <c>/api</c> of release 0.2.0.</remarks>
 internal sealed class DashboardApi(CommandRun run, NodeConnection node, ApiTarget target)
 {
@@ -91,7 +91,6 @@ internal sealed class DashboardApi(CommandRun run, NodeConnection node, ApiTarge
                 .Select(it => new MusterRow(it.Record, it.Entry.Publisher, it.Entry.Problem)).ToList(),
             "GET /files" => await new FileDesk.FileDeskClient(node.Invoker).ListAsync(new(), within),
             "POST /plan" => await PlanAsync(context),
-            "POST /rollout" => await _placement.Calls.ControlRolloutAsync(new() { Service = service, Action = Query(context, "action") }, _placement.Options(cancel)),
             _ => throw new Failure(ExitCode.Usage, "There is no such request."),
         };
     }

@@ -12,6 +12,7 @@ public static class ActionFormat
     /// <summary>The header that carries the document. A node of release 0.2.0 ignores it.</summary>
     public const string Header = "crux-action-bin";
 
-    /// <summary>What ties a signature to one request.</summary>
-    public static ByteString HashOf(IMessage request) => ByteString.CopyFrom(SHA256.HashData(request.ToByteArray()));
+    /// <summary>What ties a signature to one request. It is empty for a stream of requests, which is null here.</summary>
+    public static ByteString HashOf(IMessage? request) =>
+        request is null ? ByteString.Empty : ByteString.CopyFrom(SHA256.HashData(request.ToByteArray()));
 }

@@ -40,7 +40,7 @@ public sealed class HordeSystem : INodeSystem, IHordeAccess, IHordeRecords
     /// <inheritdoc/>
     public void AddServices(IServiceCollection services) => services
         .AddSingleton(Mirror).AddSingleton<IHordeLookup>(new HordeLookup(_node, Mirror, _offers)).AddSingleton(new ScopeInterceptor(_node, Mirror, Scopes))
-        .AddSingleton(new Actions.ActionInterceptor(_node)).AddGrpc(grpc =>
+        .AddSingleton(new Actions.ActionInterceptor(_node, Mirror, Scopes)).AddGrpc(grpc =>
         {
             grpc.Interceptors.Add<Actions.ActionInterceptor>();
             grpc.Interceptors.Add<ScopeInterceptor>();

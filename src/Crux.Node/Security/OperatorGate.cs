@@ -1,3 +1,4 @@
+using System.Globalization;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
 using Crux.Services.Hordes;
@@ -68,7 +69,7 @@ internal sealed class OperatorGate(
         var (who, role) = session is not null ? ($"Operator '{board.NameOf(session.Key)}'", board.RoleOf(session.Key)) : Local(context);
         if (needed is { } least && role >= least)
         {
-            context.Features.Set(new CallerRole(role));
+            context.Features.Set(new CallerRole(Lower(role, context)));
             return next(context);
         }
         if (session is not null)
@@ -77,6 +78,15 @@ internal sealed class OperatorGate(
             ? "That is for processes of this machine, over its Unix socket."
             : $"{who} has the role '{Word(role)}', and this takes '{Word(needed.Value)}'. {(session is not null ? "Ask whoever holds the root key; see 'crux operator list'." : "Run it as root, or set Crux:SocketGroupRole for whom the socket's group lets in.")}");
         return Task.CompletedTask;
+    }
+
+    // A dashboard with a viewer's key shows only what a viewer may read, also on root's socket.
+    private OperatorRole Lower(OperatorRole role, HttpContext context)
+    {
+        if (!UInt128.TryParse(context.Request.Headers[CallerRole.KeyHeader], NumberStyles.AllowHexSpecifier, provider: null, out var key))
+            return role;
+        var ofKey = board.RoleOf(new Id128((ulong)(key >> 64), (ulong)key));
+        return ofKey < role ? ofKey : role;
     }
 
     private bool TryNoteHorde(HttpContext context, OperatorSession? session, bool isGuest)

@@ -109,7 +109,7 @@ public sealed class ActionTests
         using var plan = await client.PostAsync("plan?list=shop", new StringContent(Shop + Nap), Cancel);
         Assert.Contains("nap1", await plan.EnsureSuccessStatusCode().Content.ReadAsStringAsync(Cancel));
         using var refusal = await client.PostAsync("rollout?service=none1&action=pause", content: null, Cancel);
-        Assert.Contains("none1", (string)JsonNode.Parse(await refusal.Content.ReadAsStringAsync(Cancel))!["error"]!);
+        Assert.Contains("no such request", (string)JsonNode.Parse(await refusal.Content.ReadAsStringAsync(Cancel))!["error"]!);
     }
 
     private static async Task ChangeServiceAsync(RunningFlock flock, DashboardRun dashboard)

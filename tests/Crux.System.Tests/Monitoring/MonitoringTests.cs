@@ -58,7 +58,8 @@ public sealed class MonitoringTests
         await BundleAsync(flock);
         await RestartFromAfarAsync(flock);
         await ScrapeAsync(flock);
-        await using var dashboard = await DashboardRun.StartAsync(flock.Flock.Lab.Directory, flock.Asked.Socket, Cancel);
+        await using var dashboard = await DashboardRun.StartAsync(
+            flock.Flock.Lab.Directory, flock.Asked.Socket, Cancel, "--operator-key", flock.Flock.Lab.Directory.In("lab.operator"));
         await BrowseAsync(dashboard);
         await SteerRolloutAsync(flock, dashboard);
 
@@ -202,7 +203,7 @@ public sealed class MonitoringTests
         await dashboard.ShowsAsync("clock1_1 → clock1_2 rolling.*Serving 1 of 2");
         foreach (var (button, state) in new[] { ("Pause", "paused"), ("Resume", "rolling"), ("Promote", "done"), ("Revert", "reverted") })
         {
-            await dashboard.ActAsync(button, $"{button} the rollout of clock1.*no operator key", "Asked to");
+            await dashboard.ActAsync(button, $"{button} the rollout of clock1.*Signed as root", "Asked to");
             await dashboard.ShowsAsync($"clock1_1 → clock1_2 {state}");
         }
     }

@@ -12,11 +12,11 @@ const names = all => h('ul.names', all.slice(0, maxNamed).map(name => h('li', na
 const instanceNames = ({ state, instances }) => names(Object.assign(state.instances.map(it => `${it.name}.${it.status.index} on ${it.node}`), { length: instances }));
 
 /** Who may act, and why not. Null until the node has said. */
-export function accessOf(visit, { horde, needsFlock, needsKey = true } = {}) {
+export function accessOf(visit, { horde, needsFlock } = {}) {
   const { data, error } = visit.watch('access', {}, accessPeriodMs);
   if (!data) return error && { refusal: error.message };
   if (needsFlock && horde) return { ...data, refusal: `This concerns the whole flock, and this page shows the horde ${horde}.` };
-  return !needsKey && data.maySteer ? { ...data, refusal: '' } : data;
+  return data;
 }
 
 /** A button that is off stays in the order of the Tab key, and says why it is off. */

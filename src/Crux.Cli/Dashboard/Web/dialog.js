@@ -106,7 +106,7 @@ export function ask(visit, access, action) {
 }
 
 const signature = access => !access.audits ? 'This node has release 0.2.0, which does not audit this.'
-  : access.operator ? prose(`Signed as ${access.operator}, and listed in 'crux audit'.`) : 'There is no operator key, so this is not signed or audited.';
+  : prose(`Signed as ${access.operator}, and listed in 'crux audit'.`);
 
 /** An error, with the places in a list that it is about. */
 export function problem({ message, answer }) {

@@ -54,4 +54,4 @@ export function rolloutTable(visit, services) {
   }, 'There has been no rollout.');
 }
 
-const control = (visit, service, verb) => button(visit, accessOf(visit, { needsKey: false }), verb, steer(service, verb));
+const control = (visit, service, verb) => button(visit, accessOf(visit), verb, steer(service, verb));
