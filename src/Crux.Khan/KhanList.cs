@@ -28,13 +28,14 @@ public sealed record KhanList(IReadOnlyList<Service> Services, IReadOnlyList<Kha
 
     /// <summary>Parses and checks a list. Never throws for bad text.</summary>
     /// <param name="horde">If given, services get their full names, except after <c>uses</c> and in templates.</param>
-    public static KhanList Read(string text, string horde = "")
+    /// <param name="confined">The services with the closed defaults, without their horde. In a horde, those have a private network.</param>
+    public static KhanList Read(string text, string horde = "", IEnumerable<string>? confined = null)
     {
         if (text.Length > KhanText.MaxBytes)
             return new([], [new KhanError(1, 1, 1, $"The list is larger than {KhanText.MaxBytes / 1024} KiB.", "Split it into several lists.")]);
         var tokens = new TokenReader(Lexer.Split(KhanText.Normalize(text))) { Horde = horde };
         var names = new NamedSets();
-        var statements = new StatementParser(tokens, names);
+        var statements = new StatementParser(tokens, names) { Confined = [.. confined ?? []] };
         var services = statements.ReadAll();
         ListChecker.Check(services, names, tokens);
         statements.Ingress.Check();

@@ -71,7 +71,10 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
 
     /// <summary>Those attributes of <see cref="NodeNeeds"/> that this node has.</summary>
     public IEnumerable<string> ContainerAttributes =>
-        NodeNeeds.Offered(Last.Revision > 0 ? Last.Features : [LauncherFeatures.ImageSettings], ContainerInit.FindProgram() is not null, Consent.Grants);
+        NodeNeeds.Offered(
+            Last.Revision > 0 ? Last.Features : [LauncherFeatures.ImageSettings, LauncherFeatures.Latest],
+            ContainerInit.FindProgram() is not null,
+            Grants);
 
     /// <inheritdoc/>
     public IReadOnlyList<VolumeStatus> Volumes { get; private set; } = [];
@@ -90,7 +93,10 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     internal Func<InstanceSpec, uint, CancellationToken, Task<IDisposable?>>? Starting { get; set; }
 
     // Only for the planner and for warnings. Until a launcher has reported, the node reads the file itself.
-    private Consent Consent => Last.Revision > 0 ? Last.Consent ?? new() : new ConsentFile(_context.Options.Consent).Read();
+    private Consent Consent => Last.Revision > 0 ? Last.Consent ?? new() : new ConsentFile(_context.Options.Consent).Last;
+
+    // No other machine reaches the ports of a node on loopback.
+    private IEnumerable<string> Grants => _context.Facts.Address.IsLoopback ? Consent.Grants.Union([PortConsent.All]) : Consent.Grants;
 
     /// <summary>Simulates a power loss for the instances of a stopped node, and leaves no process or cgroup. See <see cref="Launcher.KillAll(string)"/>.</summary>
     public static void KillAll(string stateDirectory) => Launcher.KillAll(Launcher.FolderOf(stateDirectory));
@@ -313,7 +319,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         }
     }
 
-    private void Grant(uint user, InstanceSpec spec) => _context.InstanceUsers.Grant(user, InstanceName.Parse(spec.Instance).ToString());
+    private void Grant(uint user, InstanceSpec spec) => _context.InstanceUsers.Grant(user, InstanceName.Parse(spec.Instance).ToString(), spec.Confined);
 
     private void Apply(Snapshot snapshot)
     {

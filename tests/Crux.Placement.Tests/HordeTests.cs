@@ -173,18 +173,21 @@ public sealed class HordeTests : IDisposable
     public void The_doctor_warns_while_a_horde_that_shares_a_node_allows_its_network()
     {
         Assign(2);
-        Create("a", new() { Nodes = "label(web)" });
+        Create("a", new(With("host-network", "allow")) { Nodes = "label(web)" });
         Create("b", new() { Nodes = "not label(web)" });
         Assert.Empty(Warning());
 
         Create("b", With("host-network", "warn"));
-        Assert.Matches("a and b share the node n2.* allow that: a, b.$", Warning());
+        Assert.Matches("a and b share the node n2.* such a program: a, b.$", Warning());
         Create("b", With("host-network", "deny"));
-        Assert.EndsWith("allow that: a.", Warning());
+        Assert.EndsWith("such a program: a.", Warning());
         Create("a", new() { Nodes = "label(web)", ExclusiveSinceUnixMs = 1 });
         Assert.Empty(Warning());
-        Create("a", With("host-network", "deny"));
+        Create("a", new() { Nodes = "all" });
         Assert.Empty(Warning());
+        // A list from before the private default.
+        Apply("a", "run web1");
+        Assert.EndsWith("such a program: a.", Warning());
 
         string Warning()
         {

@@ -78,6 +78,14 @@ internal static class TrustSeenCommands
         // Without a method: one that no rule can name, so that only rules about all methods speak of it.
         var path = method is null ? "/-/-" : method.Contains('/', StringComparison.Ordinal) ? $"/{method}" : $"/-/{method}";
         var question = RuleQuestion.Ask(sheet.Set, caller, target, path, target.Group == sheet.Group ? null : await Hordes.PeerCommand.FindAccessAsync(node, target.Group, cancellationToken));
+        var leavesHorde = caller.Group != sheet.Group && target.Group == sheet.Group && !HordeRules.MayCallOwnGroup(sheet.Set, caller, target);
+        if (leavesHorde && question.Verdict is { Ground: TrustGround.NoRule, IsPermitted: true })
+        {
+            question = question with { Verdict = question.Verdict with { Mode = TrustMode.Strict } };
+            run.Warn($"{HordeRules.DescribeMissingRule(caller, target)} This does not hold for a process that you start yourself, "
+                + "or for an instance that is older than this default.");
+        }
+
         var isPermitted = question.Verdict.IsPermitted && !IsForNeighbours(question, method);
         var partial = method is null ? RuleQuestion.AboutSome(sheet.Set, caller, target) : [];
         var bans = sheet.Set.Bans.Where(ban => IsAbout(ban, caller.Name, target.Name)).ToList();

@@ -21,7 +21,12 @@ internal static class EditedList
             ? ListBody.Parser.ParseFrom(document.Body.Span)
             : new();
         var published = (await MusterLookup.ListAsync(client.Node, new(), cancellationToken)).Select(it => it.Record).Where(record => !MusterRules.NeedsApproval(record));
-        return new(Resolve(name, text, applied, published.ToLookup(record => record.Api))) { Version = ListFormat.VersionFor(client.Node.Horde), Horde = client.Node.Horde };
+        var body = Resolve(name, text, applied, published.ToLookup(record => record.Api));
+        body.Version = ListFormat.VersionFor(client.Node.Horde);
+        body.Horde = client.Node.Horde;
+        // The preview shows a list's errors.
+        _ = await ConfinedServices.MarkAsync(client, body, KhanList.Read(text), cancellationToken);
+        return body;
     }
 
     internal static ListBody Resolve(string name, string text, ListBody applied, ILookup<string, MusterRecord> published)

@@ -121,6 +121,7 @@ internal sealed record ListFile(string Path, string Name, string Text)
             body.Artifacts.Add(await images.ResolveAsync(service, cancellationToken));
             CheckImageVolumes?.Invoke(service, images.DeclaredVolumesOf(service));
         }
+        Demand(client.Run, await ConfinedServices.MarkAsync(client, body, List, cancellationToken));
         return body.CalculateSize() <= MaxBodyBytes
             ? body
             : throw new Failure(ExitCode.No, $"{Path}, its templates and its folders are larger than {MaxBodyBytes >> 10} KiB together; nothing was changed. Split the list, or publish large files.");

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Crux.Hordes.Peers;
 using Crux.Intent.Hordes;
+using Crux.Machines.Registry;
 using Crux.Machines.Trust;
 using Crux.Node.Systems;
 using Crux.Protos;
@@ -58,6 +59,25 @@ internal sealed class HordeLookup(NodeContext node, HordeMirror mirror, PeerOffe
         var request = new SignRequest { Greeting = PeerDriver.GreetingFor(node, mirror.Book, peer, withNodes: false), Api = entry.Api, Statement = statement };
         var host = peer.Contacts!.Nodes.Where(it => it.Id == Convert.ToHexStringLower(entry.NodeId.Span));
         return await PeerCalls.AskAsync(node.Certificate, host, (client, options) => client.SignAsync(request, options), cancellationToken);
+    }
+
+    public async Task DemandRuleAsync(IdentityStatement statement, CancellationToken cancellationToken)
+    {
+        // A key without a destination calls nobody.
+        if (!KeyHash.TryRead(statement.Destination.Span, out var destination))
+            return;
+        var known = await node.Reeve.ListKnownAsync(cancellationToken);
+        var instances = known.Where(entry => entry.KeyHash == destination || entry.NextKeyHash == destination)
+            .Select(entry => entry.Instance.ToString()).ToList();
+        var rules = node.Rules.Current;
+        if (instances.Count == 0)
+            throw new RpcException(new(StatusCode.Unavailable, "This node knows no service with that key. Look the service up again."));
+
+        // A horde's service refuses outside callers itself.
+        var caller = new TrustParty(statement.Group, statement.Service);
+        var targets = instances.Where(name => HordeNames.HordeOf(name).Length == 0).Select(name => new TrustParty(node.Facts.Group, name)).ToList();
+        if (targets is [var first, ..] && (rules.IsBlind || !targets.Exists(target => HordeRules.MayCallOwnGroup(rules.Set, caller, target))))
+            throw new RpcException(new(StatusCode.PermissionDenied, HordeRules.DescribeMissingRule(caller, first)));
     }
 
     private static string Denial(string caller, Peer peer) => $"the trust rules don't let {peer.Horde}/{caller} call this service of {peer.Group}";

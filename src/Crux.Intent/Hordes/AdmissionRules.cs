@@ -14,19 +14,20 @@ public static class AdmissionRules
     internal const string OtherPublishers = "other-publishers", Containers = "containers", AbsoluteExec = "absolute-exec", FixedPorts = "fixed-ports", NoLimits = "no-limits";
 
     internal const string HostNetwork = "host-network", Mounts = "mounts", Devices = "devices", Capabilities = "capabilities";
+    internal const string LinkLocal = "link-local";
 
     /// <summary>The rules of release 0.2.0, which alone may be in <see cref="HordeSettings.Rules"/>. Never add one.</summary>
     internal static IReadOnlyList<string> First { get; } = [OverQuota, OtherPublishers, Containers, AbsoluteExec, FixedPorts, NoLimits];
 
     /// <summary>The names of the rules.</summary>
-    public static IReadOnlyList<string> All { get; } = [.. First, HostNetwork, Mounts, Devices, Capabilities];
+    public static IReadOnlyList<string> All { get; } = [.. First, HostNetwork, LinkLocal, Mounts, Devices, Capabilities];
 
     /// <summary>The modes, the mildest first.</summary>
     public static IReadOnlyList<string> Modes { get; } = [Allow, Warn, Deny];
 
-    /// <summary>By default a quota and a list of publishers are enforced, and what needs a node's consent is denied. All else is allowed.</summary>
+    /// <summary>By default a quota and a list of publishers are enforced, and what reaches beyond the horde is denied. All else is allowed.</summary>
     public static string ModeOf(HordeSettings settings, string rule) =>
-        TableOf(settings, rule).GetValueOrDefault(rule, rule is OverQuota or OtherPublishers or Mounts or Devices or Capabilities ? Deny : Allow);
+        TableOf(settings, rule).GetValueOrDefault(rule, rule is Containers or AbsoluteExec or FixedPorts or NoLimits ? Allow : Deny);
 
     /// <summary>Sets a rule so that nodes of release 0.2.0 can still read the horde. An unknown rule makes the record invalid.</summary>
     public static void SetMode(HordeSettings settings, string rule, string mode) => TableOf(settings, rule)[rule] = mode;

@@ -43,13 +43,13 @@ internal sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<Lis
     public static AppliedList Of(ListBody body, Document? document = null)
     {
         var name = HordeNames.Qualify(body.Horde, body.Name);
-        if (body.Version != ListFormat.VersionFor(body.Horde))
+        if (body.Version != ListFormat.VersionOf(body))
             return Unreadable($"it has format {body.Version}, which this fulcrum doesn't know");
         if (!NameRules.Holds(body.Name))
             return Unreadable($"its name must be {NameRules.InWords}");
         if (HordeNames.HordeOf(name) != body.Horde)
             return Unreadable("its name can't have two dashes in a row, which mark a horde");
-        var khan = KhanList.Read(body.Source, body.Horde);
+        var khan = KhanList.Read(body.Source, body.Horde, body.Confined);
         if (khan.Errors is [var error, ..])
             return Unreadable($"this fulcrum finds an error on its line {error.Line}: {error.Message.TrimEnd('.')}");
         var artifacts = body.Artifacts.Select(artifact => ListFormat.Qualify(body.Horde, artifact)).ToLookup(artifact => ServiceNames.ApiOf(artifact.Instance));

@@ -17,8 +17,13 @@ public static class ListFormat
     /// <summary>The program of a muster record or an artifact that is an OCI image.</summary>
     public const string ImageExec = "(container image)";
 
+    /// <summary>That of a list with <see cref="ListBody.Confined"/>. A fulcrum that would ignore the field refuses the list.</summary>
+    internal const uint ConfinedVersion = 3;
+
     /// <summary>The version for a horde is higher, so that a fulcrum without hordes refuses it.</summary>
     public static uint VersionFor(string horde) => horde.Length == 0 ? Version : 2;
+
+    internal static uint VersionOf(ListBody body) => body.Confined.Count > 0 ? ConfinedVersion : VersionFor(body.Horde);
 
     internal static ListArtifact Qualify(string horde, ListArtifact artifact) => horde.Length == 0 ? artifact : new(artifact) { Instance = HordeNames.Qualify(horde, artifact.Instance) };
 

@@ -28,6 +28,8 @@ internal static class NetworkMapper
         spec.Beside?.OwnNetwork = network.IsPrivate;
         spec.AllPorts = network.HasAllPorts;
         spec.OutboundOff = network.IsOutboundOff;
+        spec.Confined = network.IsConfined;
+        spec.LinkLocal = network is { IsConfined: true, ReachesLinkLocal: true };
         spec.HostName = network.HostName;
         spec.Hosts.AddRange(network.Hosts.Select(host => new HostSpec { Name = host.Name, Address = host.Address }));
         if (network.DrainWithin is { } time)

@@ -100,6 +100,7 @@ public static class ServiceTables
     {
         var artifacts = list.Artifacts.ToLookup(artifact => ServiceNames.ApiOf(artifact.Instance));
         var bodies = new List<byte[]>(table.Services.Count);
+        var confined = list.Confined.ToHashSet();
         var bytes = 0;
         foreach (var service in table.Services)
         {
@@ -116,6 +117,11 @@ public static class ServiceTables
                 Artifacts = { artifacts[service.Name].Take(1) },
                 Horde = list.Horde,
             };
+            if (confined.Contains(service.Name))
+                body.Confined.Add(service.Name);
+            // The document of a service that is not confined stays what it was.
+            if (list.Version == ListFormat.ConfinedVersion)
+                body.Version = ListFormat.VersionOf(body);
             foreach (var path in service.Templates)
                 body.Templates[path] = list.Templates[path];
             foreach (var path in service.Folders)

@@ -16,6 +16,8 @@ internal static class AdmissionChecks
         var hasAbsoluteCheck = program.Check?.Command is [{ Parts: [{ IsVariable: true } or { Text: ['/', ..] }, ..] }, ..];
         var main = program.Beside is null ? null : intent.Services.FirstOrDefault(other => other.Name == program.Beside);
         var isPrivate = program.Network.IsPrivate || (main?.Statement.Program ?? program).Network.IsPrivate;
+        // The default of this rule reaches a service together with the default of a private network.
+        var judgesNetwork = program.Network.IsConfined || settings.LaterRules.ContainsKey(HostNetwork);
         (string Rule, bool IsBroken, string What)[] checks =
         [
             (OverQuota, settings.CpuMillis > 0 && program.CpuMillis == 0, "has no 'cpu' line, which the quota needs"),
@@ -28,7 +30,8 @@ internal static class AdmissionChecks
             (AbsoluteExec, !isImage && ((program.Executable ?? service.Artifact.Exec) is ['/', ..] || hasAbsoluteCheck), "runs a program by its absolute path"),
             (FixedPorts, program.Network.Ports.Any(port => port.Published > 0) || (!isPrivate && program.Ports.Any(port => port.Number > 0)), "has a fixed port"),
             (NoLimits, program.CpuMillis == 0 || program.MemoryBytes == 0, "lacks a 'cpu' or a 'memory' line"),
-            (HostNetwork, !isPrivate && program.Beside is null, "lacks 'network private', so it shares its node's network"),
+            (HostNetwork, judgesNetwork && !isPrivate && program.Beside is null, "shares its node's network"),
+            (LinkLocal, program.Network.ReachesLinkLocal, "has 'outbound link-local', and so may read its node's credentials in a cloud"),
         ];
         return checks.Where(it => it.IsBroken).SelectMany(it => Report(settings, it.Rule, $"'{service.Name}' {it.What}"));
 

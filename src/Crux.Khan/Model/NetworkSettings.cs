@@ -9,6 +9,12 @@ public sealed record NetworkSettings
     /// <summary>Whether each instance has a network namespace of its own.</summary>
     public bool IsPrivate { get; init; }
 
+    /// <summary>Whether the closed defaults apply: see <c>ListBody.confined</c>. No line says this.</summary>
+    public bool IsConfined { get; init; }
+
+    /// <summary>Whether it may connect to 169.254.0.0/16, where clouds hand out the machine's credentials.</summary>
+    public bool ReachesLinkLocal { get; init; }
+
     /// <summary>One for each <c>port</c> line with <c>udp</c> or <c>publish</c>.</summary>
     public IReadOnlyList<PortOptions> Ports { get; init; } = [];
 

@@ -22,6 +22,18 @@ public sealed record Schedule(string Cron, string Zone = "UTC")
         }
     }
 
+    /// <summary>Why it would not run when cron would, and what to write; null if the two agree. A stored schedule may have this.</summary>
+    public string? FindDifferenceFromCron()
+    {
+        if (Cron.Split(default(char[]), StringSplitOptions.RemoveEmptyEntries) is not [.., var day, _, var weekday])
+            return null;
+        // Cron takes either of the two days, unless one of the fields starts with a star.
+        return day is ['*' or '?', ..] || weekday is ['*' or '?', ..]
+            ? null
+            : $"\"{Cron}\" has both a day of the month and a weekday. Cron would run it on either day, and Crux only when both match. "
+                + "Put * in place of one of them; for the first Monday of a month, write the weekday as MON#1.";
+    }
+
     /// <summary>The first time after <paramref name="time"/>. A fixed time that daylight saving skips or repeats comes once.</summary>
     public DateTimeOffset? NextAfter(DateTimeOffset time, TimeZoneInfo zone)
     {

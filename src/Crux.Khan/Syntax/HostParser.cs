@@ -26,7 +26,9 @@ internal sealed class HostParser(TokenReader tokens)
         }
         if (setting == "outbound")
         {
-            tokens.Expect("off", "outbound off");
+            if (tokens.TryTake("link-local"))
+                return network with { ReachesLinkLocal = true };
+            tokens.Expect("off", "outbound off, or: outbound link-local");
             return network with { IsOutboundOff = true };
         }
         var token = tokens.Next;

@@ -13,6 +13,9 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
     private readonly ValueParser _values = new(tokens);
     private readonly ExpressionParser _expressions = new(tokens, names);
 
+    /// <summary>See <see cref="KhanList.Read"/>.</summary>
+    public HashSet<string> Confined { get; init; } = [];
+
     public IngressParser Ingress => field ??= new(tokens, _expressions);
 
     /// <summary>The <c>run</c> statements whose first line could be read, each with the token of its name.</summary>
@@ -31,6 +34,9 @@ internal sealed class StatementParser(TokenReader tokens, NamedSets names)
             tokens.ReadLine(() => service = Statement());
             tokens.SkipLineEnds();
             var program = new ProgramSettings { IsJob = first.Is("once") || first.Is("every"), Beside = service?.Program.Beside };
+            // A sidecar stays in the network of its main service.
+            if (service is not null && Confined.Contains(HordeNames.LocalOf(service.Name)))
+                program = program with { Network = new() { IsConfined = true, IsPrivate = tokens.Horde.Length > 0 && program.Beside is null } };
             if (tokens.Next.Is("{"))
                 program = new BlockParser(tokens, program).Read(isChecked: first.Is("run") || program.IsJob);
             else if (tokens.Position == start || (tokens.Next.Is("}") && tokens.Next.Line == first.Line))

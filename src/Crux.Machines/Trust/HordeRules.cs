@@ -20,6 +20,17 @@ public static class HordeRules
         return (TrustMode.Strict, rules);
     }
 
+    /// <summary>Whether a confined instance of a horde may connect to a service of the flock's own group, which then judges each call.</summary>
+    public static bool MayCallOwnGroup(RuleSet set, TrustParty caller, TrustParty target) =>
+        set.About(target.Group, target.Name, TrustParty.ApiOf(target.Name)).Any(rule => rule.Effect == TrustEffect.Allow
+            && !BuiltInRules.All.Contains(rule) && rule.From.Covers(caller.Group, caller.Name, TrustParty.ApiOf(caller.Name)));
+
+    /// <summary>What to say if <see cref="MayCallOwnGroup"/> is false.</summary>
+    public static string DescribeMissingRule(TrustParty caller, TrustParty target) =>
+        $"{caller} needs a rule to call {target.Name}, which is outside its horde. An operator of the flock can run "
+        + $"'crux trust allow {caller.Group}/{TrustParty.ApiOf(caller.Name) ?? caller.Name} {TrustParty.ApiOf(target.Name) ?? target.Name}'. "
+        + "A service that a rule names refuses all callers without one, so allow its others first.";
+
     /// <summary>Whether a caller may connect to a service of another flock. This flock does not see the calls, so a rule about some methods counts for all.</summary>
     public static bool MayCallOut(RuleSet set, TrustParty caller, TrustParty target)
     {

@@ -93,7 +93,7 @@ internal sealed class OperatorGate(
     {
         var horde = board.Hordes is not null && context.Request.Headers[HordeNames.Header].ToString() is var named && named != Flock ? named : "";
         if (context.Features.Get<PeerProcess>() is { User: var user } && InstanceUsers.IsInstance(user))
-            context.Features.Set(new CallerHorde(horde, () => Instances.HordeOf(user)));
+            context.Features.Set(new CallerHorde(horde, () => Instances.HordeOf(user)) { IsConfined = () => Instances.IsConfined(user) });
         else if (horde.Length > 0 || isGuest)
             context.Features.Set(new CallerHorde(horde) { Key = session?.Key, IsGuest = isGuest });
         return horde.Length == 0 || HordeNames.Holds(horde);

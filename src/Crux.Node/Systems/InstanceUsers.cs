@@ -20,6 +20,7 @@ public sealed class InstanceUsers
     private static readonly Lazy<(uint First, uint Count)> Mapped = new(FindRange);
 
     private readonly ConcurrentDictionary<uint, string> _names = new();
+    private readonly ConcurrentDictionary<uint, bool> _confined = new();
 
     /// <summary>The reserved uids. The count is 0 in a user namespace that maps none of them.</summary>
     public static (uint First, uint Count) Range => Mapped.Value;
@@ -34,10 +35,22 @@ public sealed class InstanceUsers
     public static uint OwnerOf(uint user) => IsInBlock(user) ? user - (user % BlockSize) : user;
 
     /// <summary>Lets <paramref name="user"/> use <paramref name="instance"/> as its name.</summary>
-    public void Grant(uint user, string instance) => _names[user] = instance;
+    /// <param name="isConfined">Whether it needs a rule to call a service outside its horde.</param>
+    public void Grant(uint user, string instance, bool isConfined = false)
+    {
+        // First, so that it never has the name without the limit.
+        _confined[user] = isConfined;
+        _names[user] = instance;
+    }
 
     /// <summary>Takes the name of <paramref name="user"/> away.</summary>
-    public void Revoke(uint user) => _names.TryRemove(user, out _);
+    public void Revoke(uint user)
+    {
+        _names.TryRemove(user, out _);
+        _confined.TryRemove(user, out _);
+    }
+
+    internal bool IsConfined(uint user) => _confined.TryGetValue(user, out var own) ? own : _confined.GetValueOrDefault(OwnerOf(user));
 
     internal string? HordeOf(uint user) => _names.TryGetValue(user, out var own) || _names.TryGetValue(OwnerOf(user), out own) ? HordeNames.HordeOf(own) : null;
 

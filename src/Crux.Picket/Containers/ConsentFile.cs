@@ -1,9 +1,10 @@
 using Crux.Picket.Linux;
+using Crux.Picket.Networks;
 using Crux.Picket.Protocol;
 
 namespace Crux.Picket.Containers;
 
-/// <summary>The file in which a machine's administrator allows mounts, devices and capabilities.</summary>
+/// <summary>The file in which a machine's administrator allows mounts, devices, capabilities and published ports.</summary>
 /// <remarks>Thread-safe. It counts only if nobody else can change it, so the node can't widen what its launcher allows.</remarks>
 /// <param name="path">Null or empty for <see cref="DefaultPath"/>, which may be missing.</param>
 internal sealed class ConsentFile(string? path)
@@ -17,11 +18,11 @@ internal sealed class ConsentFile(string? path)
 
     public string Location { get; } = string.IsNullOrEmpty(path) ? DefaultPath : Path.GetFullPath(path);
 
-    /// <summary>What it said at the last <see cref="Refresh"/>.</summary>
-    public Consent Last => _last ??= Read();
+    /// <summary>What it said at the last <see cref="Refresh"/>, and what the machine's firewall allowed then.</summary>
+    public Consent Last => _last ??= ReadWithFirewall();
 
     /// <summary>Returns whether <see cref="Last"/> has changed.</summary>
-    public bool Refresh() => Last is var before && !(_last = Read()).Equals(before);
+    public bool Refresh() => Last is var before && !(_last = ReadWithFirewall()).Equals(before);
 
     public Consent Read()
     {
@@ -41,6 +42,14 @@ internal sealed class ConsentFile(string? path)
         {
             return new() { Problem = $"The consent file {Location} is ignored. {problem.Message}" };
         }
+    }
+
+    private Consent ReadWithFirewall()
+    {
+        var consent = Read();
+        if (!MachineFirewall.DropsByDefault())
+            consent.Grants.Add(PortConsent.All);
+        return consent;
     }
 
     private static string? FindChangeable(string file)

@@ -1,3 +1,4 @@
+using Crux.Picket.Networks;
 using Crux.Picket.Protocol;
 
 namespace Crux.Picket.Containers;
@@ -18,14 +19,17 @@ internal static class ConsentRules
         var consent = new Consent();
         foreach (var (index, line) in text.Split('\n').Select(line => line.Trim()).Index().Where(it => it.Item is [not '#', ..]))
         {
-            var grant = GrantOf(line);
-            if (grant is not null && consent.Grants.Count < MaxGrants)
-                consent.Grants.Add(grant);
+            var ports = PortConsent.Read(WordsOf(line));
+            List<string>? grants = ports ?? (GrantOf(line) is { } grant ? [grant] : null);
+            var alike = consent.Grants.Count(other => other.StartsWith(PortConsent.Word, StringComparison.Ordinal) == (ports is not null));
+            if (grants is not null && alike + grants.Count <= (ports is null ? MaxGrants : PortConsent.MaxPorts))
+                consent.Grants.AddRange(grants);
             else if (consent.Problem.Length == 0)
-                consent.Problem = $"Line {index + 1} of {file} is ignored. " + (grant is null
-                    ? "Write mount \"/PATH\", mount \"/PATH\" read-only, device \"/dev/PATH\" or capability NAME."
-                    : $"The file may have {MaxGrants} entries; name the directories above them.");
+                consent.Problem = $"Line {index + 1} of {file} is ignored. " + (grants is null
+                    ? "Write mount \"/PATH\", mount \"/PATH\" read-only, device \"/dev/PATH\", capability NAME or publish PORT."
+                    : $"The file may have {PortConsent.MaxPorts} ports and {MaxGrants} entries besides; name the directories above them.");
         }
+
         return consent;
     }
 
@@ -82,7 +86,7 @@ internal static class ConsentRules
             (["device"], []) when $"{path}/".StartsWith("/dev/", StringComparison.Ordinal) => $"device \"{path}\"",
             _ => null,
         };
-
-        static string[] WordsOf(string text) => text.Split('#')[0].Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
     }
+
+    private static string[] WordsOf(string text) => text.Split('#')[0].Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
 }

@@ -1,3 +1,4 @@
+using Crux.Picket.Networks;
 using Crux.Picket.Protocol;
 
 namespace Crux.Picket.Containers;
@@ -12,20 +13,28 @@ public static class NodeNeeds
     {
         if (LauncherFeatures.NeedsImageSettings(spec))
             yield return ([LauncherFeatures.ImageSettings], "its container settings or 'ulimit' need a launcher of release 0.3.0");
+        if (LauncherFeatures.NeedsLatest(spec))
+            yield return ([LauncherFeatures.Latest], "its settings need a newer launcher than the node's");
         if (spec.Container is { Init: true })
             yield return ([InitAttribute], $"its init needs {ContainerInit.Program}, which is not installed ('init off' does without)");
         foreach (var grants in ConsentRules.NeedsOf(spec.Container))
             yield return (grants.Select(grant => ConsentPrefix + grant), $"the node's consent file lacks '{grants[^1]}'");
+        foreach (var grants in spec.Ports.Select(port => PortConsent.NeedsOf(spec, port)).Where(grants => grants.Count > 0))
+        {
+            var text = $"the node's firewall drops by default, and its consent file lacks '{grants[^1]}'";
+            yield return (grants.Select(grant => ConsentPrefix + grant), text);
+        }
     }
 
     /// <summary>Whether an attribute is one of these, and not an operator's.</summary>
     internal static bool IsOwn(string attribute) =>
-        attribute is InitAttribute or LauncherFeatures.ImageSettings || attribute.StartsWith(ConsentPrefix, StringComparison.Ordinal);
+        attribute is InitAttribute or LauncherFeatures.ImageSettings or LauncherFeatures.Latest
+        || attribute.StartsWith(ConsentPrefix, StringComparison.Ordinal);
 
     /// <summary>The attributes of a node.</summary>
     internal static IEnumerable<string> Offered(IEnumerable<string> features, bool hasInit, IEnumerable<string> grants) =>
     [
-        .. features.Where(feature => feature == LauncherFeatures.ImageSettings),
+        .. features.Where(feature => feature is LauncherFeatures.ImageSettings or LauncherFeatures.Latest),
         .. hasInit ? [InitAttribute] : Array.Empty<string>(),
         .. grants.Select(grant => ConsentPrefix + grant),
     ];

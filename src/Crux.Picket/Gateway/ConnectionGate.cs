@@ -26,7 +26,7 @@ internal sealed class ConnectionGate(NodeLink node, LauncherWatch launcher, Open
         if (launcher.FindRunning(request.Entry) is not { } view || InstanceName.Parse(view.Spec.Instance).ToString() != request.Instance)
             throw new InstanceGoneException(Gone);
         var judged = node.Facts;
-        var verdict = ConnectionRules.Judge(judged, from, request.Caller, request.Instance);
+        var verdict = ConnectionRules.Judge(judged, from, request.Caller, request.Instance, request.Confined);
         node.Count(verdict);
         if (verdict.Problem.Length > 0)
             throw new IOException(verdict.Problem);
@@ -36,7 +36,7 @@ internal sealed class ConnectionGate(NodeLink node, LauncherWatch launcher, Open
 
         bool IsAllowed(GatewayFacts facts) =>
             (ReferenceEquals(facts.Rules, judged.Rules) && ReferenceEquals(facts.State.Peers, judged.State.Peers))
-            || ConnectionRules.Judge(facts, from, request.Caller, request.Instance).Problem.Length == 0;
+            || ConnectionRules.Judge(facts, from, request.Caller, request.Instance, request.Confined).Problem.Length == 0;
     }
 
     // Null if the request goes by number, or to the first port.

@@ -14,7 +14,8 @@ internal static class ConnectionRules
 
     /// <summary>The verdict on a connection to a plain program of this node.</summary>
     /// <param name="from">The node that vouches for the caller.</param>
-    public static SeenConnections Judge(GatewayFacts facts, string from, string callerName, string targetName)
+    /// <param name="isConfined">As in the caller's spec.</param>
+    public static SeenConnections Judge(GatewayFacts facts, string from, string callerName, string targetName, bool isConfined)
     {
         var group = facts.State.Group;
         var (caller, target, rules) = (PartyOf(callerName, group), PartyOf(targetName, group), facts.Rules ?? RuleSet.Empty);
@@ -22,6 +23,7 @@ internal static class ConnectionRules
         var verdict = new RuleTable(mode, about).For(caller.Group, caller.Name).JudgePage(Method);
         var problem = facts.Rules is null ? "Its node has not received the trust rules yet."
             : rules.Bans.Any(IsAgainstEither) ? $"An operator has revoked {NameOf(caller)} or {NameOf(target)} on its node. See 'crux trust rules'."
+            : isConfined && FindMissingRule(facts, callerName, targetName) is { } missing ? missing
             : verdict.IsPermitted ? ""
             : $"The trust rules don't let {NameOf(caller)} connect to {NameOf(target)}. "
                 + $"See 'crux trust why {NameOf(caller)} {NameOf(target)} {Method[1..]}'.";
@@ -37,6 +39,18 @@ internal static class ConnectionRules
             var isAgainstTarget = ban.Service == target.Name && ban.To.Length == 0 && ban.Node.ToString() == facts.State.Node;
             return ban.IsForGood && (isAgainstCaller || isAgainstTarget);
         }
+    }
+
+    /// <summary>Why a confined caller must not connect; null if it may, or if the target's horde decides.</summary>
+    public static string? FindMissingRule(GatewayFacts facts, string callerName, string targetName)
+    {
+        var group = facts.State.Group;
+        var caller = PartyOf(callerName, group);
+        var target = PartyOf(targetName, group);
+        var leavesHorde = caller.Group != group && target.Group == group;
+        return leavesHorde && !HordeRules.MayCallOwnGroup(facts.Rules ?? RuleSet.Empty, caller, target)
+            ? HordeRules.DescribeMissingRule(caller, target)
+            : null;
     }
 
     /// <summary>Whether an operator has revoked the key that a service with its own TLS has shown.</summary>

@@ -19,8 +19,10 @@ internal sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tu
     private readonly ConcurrentDictionary<(string Node, string Entry), bool> _gone = [];
 
     /// <param name="port">The port that the caller has called by name; 0 for the instance's first.</param>
+    /// <param name="isConfined">As in the caller's spec.</param>
     /// <exception cref="IOException">No instance can be reached; the message says why.</exception>
-    public async Task<(ConnectionEnd End, RouteEntry Entry)> OpenAsync(string caller, Route route, int port, CancellationToken cancellationToken)
+    public async Task<(ConnectionEnd End, RouteEntry Entry)> OpenAsync(
+        string caller, Route route, int port, bool isConfined, CancellationToken cancellationToken)
     {
         string? first = null;
         foreach (var entry in Routes.InOrderOfTrying(route, entry => _gone.ContainsKey((entry.Node, entry.Id)), Random.Shared, Libc.BootMs))
@@ -29,7 +31,7 @@ internal sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tu
             limit.CancelAfter(AttemptLimit);
             try
             {
-                return (await OpenAsync(caller, entry, port, portNames: [], limit.Token), entry);
+                return (await OpenAsync(caller, entry, port, portNames: [], isConfined, limit.Token), entry);
             }
             catch (Exception problem) when (ConnectionEnd.IsBreak(problem) && !cancellationToken.IsCancellationRequested)
             {
@@ -51,7 +53,7 @@ internal sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tu
     /// <summary>Opens a connection to one instance. It may fail with any exception of <see cref="ConnectionEnd.IsBreak"/>.</summary>
     /// <param name="portNames">As in <see cref="TunnelRequest.PortNames"/>.</param>
     public Task<ConnectionEnd> OpenAsync(string caller, RouteEntry entry, IReadOnlyList<string> portNames, CancellationToken cancellationToken) =>
-        OpenAsync(caller, entry, port: 0, portNames, cancellationToken);
+        OpenAsync(caller, entry, port: 0, portNames, isConfined: false, cancellationToken);
 
     private void NoteGone(RouteEntry entry)
     {
@@ -61,13 +63,13 @@ internal sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tu
     }
 
     private async Task<ConnectionEnd> OpenAsync(
-        string caller, RouteEntry entry, int port, IReadOnlyList<string> portNames, CancellationToken cancellationToken)
+        string caller, RouteEntry entry, int port, IReadOnlyList<string> portNames, bool isConfined, CancellationToken cancellationToken)
     {
         var facts = node.Facts;
         if (!facts.IsTrusted(entry.Node, Libc.BootMs))
             throw new IOException("Its node has left the flock.");
         if (IsDirect(entry, portNames))
-            return await OpenDirectAsync(caller, entry, cancellationToken);
+            return await OpenDirectAsync(caller, entry, isConfined, cancellationToken);
         var request = new TunnelRequest
         {
             Version = TunnelKey.Version,
@@ -77,6 +79,7 @@ internal sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tu
             Port = port,
             PortNames = { portNames },
             Reusable = true,
+            Confined = isConfined,
         };
         return entry.Node == facts.State.Node
             ? await gate.OpenAsync(entry.Node, facts.Address, request, cancellationToken)
@@ -84,12 +87,16 @@ internal sealed class Dialer(NodeLink node, ConnectionGate gate, TunnelClient tu
     }
 
     // A service with the Crux library has its own TLS and its own rules.
-    private async Task<SocketEnd> OpenDirectAsync(string caller, RouteEntry entry, CancellationToken cancellationToken)
+    private async Task<SocketEnd> OpenDirectAsync(string caller, RouteEntry entry, bool isConfined, CancellationToken cancellationToken)
     {
+        if (FindMissingRule(node.Facts) is { } missing)
+            throw new IOException(missing);
         _ = NetAddress.TryParse(entry.Address, out var address);
         IdentityStatement? statement = null;
         var end = await Outbound.ConnectAsync(node.Facts.Address, address, GreetAsync, cancellationToken);
-        return open.Watch(end, entry.Node, address, facts => !ConnectionRules.IsRevoked(facts, entry.Node, statement!));
+        return open.Watch(end, entry.Node, address, facts => !ConnectionRules.IsRevoked(facts, entry.Node, statement!) && FindMissingRule(facts) is null);
+
+        string? FindMissingRule(GatewayFacts facts) => isConfined ? ConnectionRules.FindMissingRule(facts, caller, entry.Instance) : null;
 
         async Task GreetAsync(SslStream tls) => statement = await identity.AuthenticateAsync(tls, caller, entry, cancellationToken);
     }

@@ -177,7 +177,7 @@ internal sealed class GatewayHost : IDisposable
         (ConnectionEnd End, RouteEntry Entry) reached;
         try
         {
-            reached = await _dialer.OpenAsync(call.Caller, call.Route, port: 0, _stopping.Token);
+            reached = await _dialer.OpenAsync(call.Caller, call.Route, port: 0, isConfined: false, _stopping.Token);
         }
         catch (IOException problem)
         {

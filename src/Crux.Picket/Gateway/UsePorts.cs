@@ -24,7 +24,7 @@ internal sealed class UsePorts(NodeLink node, Dialer dialer, Resolver resolver, 
         var user = InstanceUsers.OwnerOf(LoopbackUser.Of(socket) ?? throw new IOException("The caller closed it before it could be identified."));
         var use = node.Facts.State.HostUses.FirstOrDefault(use => use.User == user && use.Address == address)
             ?? throw new IOException($"User {user} is not an instance that declares this port. Use 'crux connect'.");
-        return CarryAsync(socket, use.Caller, use.Service, port: 0);
+        return CarryAsync(socket, use.Caller, use.Service, port: 0, use.Confined);
     });
 
     /// <summary>In a private network, the listener tells the caller, and the address that it has called tells the service.</summary>
@@ -35,7 +35,7 @@ internal sealed class UsePorts(NodeLink node, Dialer dialer, Resolver resolver, 
             return destination.ToString() == ResolverAddress ? resolver.ForwardAsync(socket, stopping) : Task.CompletedTask;
         var hasName = use.Name.Length > 0;
         var address = hasName ? $"{use.Name}:{destination.Port}" : use.Address;
-        return ReportingAsync(address, () => CarryAsync(socket, CallerOf(spec), use.Service, hasName ? destination.Port : 0));
+        return ReportingAsync(address, () => CarryAsync(socket, CallerOf(spec), use.Service, hasName ? destination.Port : 0, spec.Confined));
     }
 
     private async Task ReportingAsync(string address, Func<Task> serve)
@@ -50,10 +50,10 @@ internal sealed class UsePorts(NodeLink node, Dialer dialer, Resolver resolver, 
         }
     }
 
-    private async Task CarryAsync(Socket socket, string caller, string service, int port)
+    private async Task CarryAsync(Socket socket, string caller, string service, int port, bool isConfined)
     {
         var route = node.Facts.FindRoute(caller, service) ?? await WaitForRouteAsync(caller, service);
-        using var target = (await dialer.OpenAsync(caller, route, port, stopping)).End;
+        using var target = (await dialer.OpenAsync(caller, route, port, isConfined, stopping)).End;
         using var source = new SocketEnd(socket);
         await source.JoinAsync(target, stopping);
     }

@@ -37,6 +37,7 @@ public static class Launcher
         {
             Consent = new(consent),
         };
+        site.Networks.Consent = site.Consent;
         foreach (var parent in new[] { artifacts, site.Instances, LauncherSite.VolumesIn(folder) })
             Directory.CreateDirectory(parent).UnixFileMode = isolation.ParentMode;
         site.Trash.Prepare();

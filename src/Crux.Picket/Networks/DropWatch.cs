@@ -55,8 +55,8 @@ internal sealed partial class DropWatch
         var what = string.Join(" and ", Directions.Where(it => _droppedAtMs.ContainsKey(it.Name)).Select(it => it.Words));
         var cause = DroppingChain(chains) is { } chain ? $": {chain} drops forwarded packets by default" : " when it forwards them";
         return $"This machine's firewall drops {what}{cause}. Crux changes no rule but its own. "
-            + $"Allow forwarding from and to the interfaces {Links.Prefix}*, as docs/concepts/networks.md shows; with Docker: "
-            + $"'iptables -I FORWARD -i {Links.Prefix}+ -j ACCEPT; iptables -I FORWARD -o {Links.Prefix}+ -j ACCEPT'.";
+            + $"Allow forwarding from the interfaces {Links.Prefix}*, and to them for each port that should be open, "
+            + "as docs/concepts/networks.md shows.";
     }
 
     private static string? DroppingChain(string chains)

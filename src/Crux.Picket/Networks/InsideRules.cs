@@ -14,6 +14,15 @@ internal static class InsideRules
         }
         """;
 
+    // The node's table says the same, where a container with NET_ADMIN can't lift it.
+    private const string NoLinkLocal = $$"""
+        chain to_link_local {
+          type filter hook output priority 0
+          ip daddr {{NetworkLayout.LinkLocal}} ct state new meta l4proto tcp reject with tcp reset
+          ip daddr {{NetworkLayout.LinkLocal}} ct state new reject
+        }
+        """;
+
     /// <summary>The gateway's TCP connections stay on the loopback, and are not tracked.</summary>
     public static string Script(InstanceSpec spec, IDictionary<string, int> assigned)
     {
@@ -46,6 +55,7 @@ internal static class InsideRules
                 meta l4proto udp ct state new drop
               }
               {{(spec.OutboundOff ? NoOutbound : "")}}
+              {{(NetworkLayout.ReachesLinkLocal(spec) ? "" : NoLinkLocal)}}
             }
 
             """;

@@ -6,6 +6,9 @@ internal static class NetworkLayout
     /// <summary>The next hop of every instance. No interface has this address; it is also the source of calls from the node's loopback.</summary>
     public const string Router = "169.254.1.1";
 
+    /// <summary>Clouds hand out a machine's credentials at such an address.</summary>
+    public const string LinkLocal = "169.254.0.0/16";
+
     /// <summary>The name server. Docker's has the same address, which some images rely on.</summary>
     public const string Resolver = "127.0.0.11";
 
@@ -25,6 +28,8 @@ internal static class NetworkLayout
     public static UseSpec? UseAt(InstanceSpec spec, NetAddress destination) =>
         spec.Uses.FirstOrDefault(use => use.Address.Length > 0 && use.Address == destination.ToString())
         ?? NamesOf(spec).FirstOrDefault(it => it.Address == destination.WithPort(0)).Use;
+
+    public static bool ReachesLinkLocal(InstanceSpec spec) => !spec.Confined || spec.LinkLocal;
 
     /// <summary>The host name of a container.</summary>
     public static string HostNameOf(InstanceSpec spec)

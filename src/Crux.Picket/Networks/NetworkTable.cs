@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
+using Crux.Picket.Containers;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
 using Microsoft.Win32.SafeHandles;
@@ -27,6 +28,7 @@ internal sealed class NetworkTable
     private readonly int _group;
     private volatile int[] _openPorts = [];
     private string? _failure;
+    private string? _closedPorts;
     private int _nextAddress;
     private int _creating;
     private bool _isDue;
@@ -42,7 +44,9 @@ internal sealed class NetworkTable
     /// <summary>Whether a launcher with the rights of this process could make one.</summary>
     public static bool IsPossible => HasRights.Value && Nft.IsInstalled;
 
-    public string? Warning => _failure ?? _firewall.Warning;
+    public ConsentFile Consent { get; set; } = new(null);
+
+    public string? Warning => _failure ?? _closedPorts ?? _firewall.Warning;
 
     public PrivateNetwork? Find(string id) => _networks.GetValueOrDefault(id);
 
@@ -163,6 +167,7 @@ internal sealed class NetworkTable
                     return;
                 if (Volatile.Read(ref _creating) == 0 && _networks.IsEmpty && !Forwarding.HasInstanceLinks)
                 {
+                    _closedPorts = null;
                     _firewall.Remove();
                     return;
                 }
@@ -207,9 +212,20 @@ internal sealed class NetworkTable
     {
         lock (_gate)
         {
-            var published = _networks.Values.OrderBy(network => network.State.Address, StringComparer.Ordinal)
+            var networks = _networks.Values.OrderBy(network => network.State.Address, StringComparer.Ordinal).ToList();
+            var published = networks
                 .SelectMany(network => network.Published.Select(port => (port, network.Address, port.Address ?? network.NodeAddress)));
-            _firewall.Apply([.. published], _openPorts);
+            // The planner has asked for consent too, but the firewall or the file may have changed since.
+            var closed = networks.SelectMany(network => network.FindClosed(Consent.Last.Grants)).ToList();
+            _firewall.Apply(new NodeRules(_group, [.. published], _openPorts, Switched: [])
+            {
+                Closed = [.. closed.Select(it => it.Port)],
+                ReachLinkLocal = [.. networks.Where(it => NetworkLayout.ReachesLinkLocal(it.Owner)).Select(it => it.Address)],
+            });
+            _closedPorts = closed is [var (port, line), ..]
+                ? $"This machine's firewall drops by default, so the published port {port.Outside} is closed to other machines. "
+                    + $"To open it, add the line '{line}' to {Consent.Location}."
+                : null;
         }
     }
 

@@ -22,6 +22,16 @@ internal static class Nft
     /// <summary>The output of <c>nft list</c>; null if it fails.</summary>
     public static string? List(params string[] what) => Run(["list", .. what], "") is (true, var output) ? output : null;
 
+    /// <summary>All tables, without the elements of their sets; null if that fails.</summary>
+    public static string? ListRuleset() => Run(["--terse", "list", "ruleset"], "") is (true, var output) ? output : null;
+
+    /// <summary>The table "filter" of the iptables that don't use nftables; null if it can't be read.</summary>
+    public static string? ListLegacyFilter()
+    {
+        var path = Spawner.FindTool("iptables-legacy-save") ?? Spawner.FindTool("iptables-save");
+        return path is not null && Run(path, ["-t", "filter"], "") is (true, var output) ? output : null;
+    }
+
     /// <summary>Changes with every transaction of any program. It is much cheaper than a listing.</summary>
     public static uint ReadGeneration()
     {
@@ -36,6 +46,11 @@ internal static class Nft
     private static (bool Succeeded, string Output) Run(string[] arguments, string script)
     {
         var path = Spawner.FindTool(Program) ?? throw new IOException("The program nft is missing. Run 'apt-get install nftables'.");
+        return Run(path, arguments, script);
+    }
+
+    private static (bool Succeeded, string Output) Run(string path, string[] arguments, string script)
+    {
         var (input, output) = (Libc.CreatePipe(), Libc.CreatePipe());
         using SafeFileHandle inReader = input.Reader, inWriter = input.Writer, outReader = output.Reader, outWriter = output.Writer;
         var pid = Spawner.Start([path, .. arguments], [], new(outWriter, Input: inReader));

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.RegularExpressions;
 using Crux.Picket.Linux;
 
@@ -30,23 +29,26 @@ internal sealed partial class NodeFirewall(string folder, int group, Action<stri
     public void Load() => _forwarding.Load();
 
     /// <summary>Makes the table say this. It does nothing if it does.</summary>
+    /// <param name="wanted">Without <see cref="NodeRules.Switched"/>.</param>
     /// <exception cref="IOException">The machine refuses.</exception>
-    public void Apply(IReadOnlyList<(PublishedPort Port, IPAddress Instance, IPAddress? Node)> published, IReadOnlyList<int> openPorts)
+    public void Apply(NodeRules wanted)
     {
         if (_applied is null || (Forwarding.IsWantedByOthers && _applied.Switched.Count > 0))
             _forwarding.Plan();
-        var rules = new NodeRules(group, published, openPorts, _forwarding.Switched);
+        var rules = wanted with { Switched = _forwarding.Switched };
         if (rules.Script() == _applied?.Script())
             return;
         var before = _applied?.Published ?? [];
+        var closedBefore = _applied?.Closed ?? [];
         _applied = null;
         Nft.Apply(rules.Script());
         _listing = Nft.List("table", "inet", NodeRules.TableOf(group));
         _drops.Reset();
         _forwarding.TurnOn();
         _applied = rules;
-        var changed = before.Except(published).Concat(published.Except(before));
-        UdpFlows.Forget(changed.Where(it => it.Port.IsUdp).Select(it => it.Port.Outside).ToHashSet());
+        var moved = before.Except(rules.Published).Concat(rules.Published.Except(before)).Select(it => it.Port);
+        var changed = moved.Concat(closedBefore.Except(rules.Closed)).Concat(rules.Closed.Except(closedBefore));
+        UdpFlows.Forget(changed.Where(port => port.IsUdp).Select(port => port.Outside).ToHashSet());
     }
 
     /// <summary>Looks for what other programs have changed. The next <see cref="Apply"/> repairs it.</summary>

@@ -16,6 +16,12 @@ internal sealed record NodeRules(
 
     private const string AnyInstance = $"\"{Links.Prefix}*\"";
 
+    /// <summary>Those of <see cref="Published"/> that only the node's own programs reach.</summary>
+    public IReadOnlyList<PublishedPort> Closed { get; init; } = [];
+
+    /// <summary>The instances that may connect to link-local addresses.</summary>
+    public IReadOnlyList<IPAddress> ReachLinkLocal { get; init; } = [];
+
     public static string TableOf(int group) => $"crux_{group:x8}";
 
     /// <summary>A script that removes the table, whether or not it exists.</summary>
@@ -33,7 +39,7 @@ internal sealed record NodeRules(
             reject
           }
           chain published {
-            {{Lines(Published.Select(Translation))}}
+            {{Lines(Published.Where(it => !Closed.Contains(it.Port)).Select(Translation))}}
           }
           chain from_outside {
             type nat hook prerouting priority -100
@@ -42,6 +48,7 @@ internal sealed record NodeRules(
           chain from_node {
             type nat hook output priority -100
             meta nfproto ipv4 fib daddr type local jump published
+            {{Lines(Published.Where(it => Closed.Contains(it.Port)).Select(it => $"meta nfproto ipv4 fib daddr type local {Translation(it)}"))}}
           }
           chain sources {
             type nat hook postrouting priority 100
@@ -69,6 +76,7 @@ internal sealed record NodeRules(
             oifgroup {{Group}} ct status dnat counter name {{Inbound}}_offered accept
             oifgroup {{Group}} goto refuse
             oifname {{AnyInstance}} accept
+            iifgroup {{Group}} ip daddr {{NetworkLayout.LinkLocal}} {{Except(ReachLinkLocal)}}goto refuse
             iifgroup {{Group}} counter name {{Outbound}}_offered accept
             {{Lines(Switched.Select(NoRouting))}}
           }
@@ -83,6 +91,8 @@ internal sealed record NodeRules(
         """;
 
     private static string Lines(IEnumerable<string> rules) => string.Join('\n', rules);
+
+    private static string Except(IReadOnlyList<IPAddress> sources) => sources.Count == 0 ? "" : $"ip saddr != {{ {string.Join(", ", sources)} }} ";
 
     private static string Translation((PublishedPort Port, IPAddress Instance, IPAddress? Node) it) =>
         $"{(it.Node is null ? "" : $"ip daddr {it.Node} ")}{it.Port.Protocol} dport {it.Port.Outside} dnat ip to {it.Instance}:{it.Port.Inside}";

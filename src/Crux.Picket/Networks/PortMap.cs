@@ -28,10 +28,10 @@ internal static class PortMap
             .Where(number => spec.Ports.All(other => other.Number != number && other.Published != number)).ElementAt(spec.Ports.IndexOf(port));
 
     public static List<PublishedPort> Published(InstanceSpec spec, IDictionary<string, int> assigned) =>
-    [
-        .. WithLibrary(spec).Where(port => port.HasPublished)
-            .Select(port => new PublishedPort(port.Udp, assigned[port.Name], Inside(spec, assigned, port), AddressOf(port))),
-    ];
+        [.. WithLibrary(spec).Where(port => port.HasPublished).Select(port => Published(spec, assigned, port))];
+
+    public static PublishedPort Published(InstanceSpec spec, IDictionary<string, int> assigned, PortSpec port) =>
+        new(port.Udp, assigned[port.Name], Inside(spec, assigned, port), AddressOf(port));
 
     /// <summary>The port of the node that templates and DNS list; null if there is none.</summary>
     public static int? Listed(InstanceSpec spec, IDictionary<string, int> assigned) =>

@@ -46,6 +46,11 @@ internal sealed class PrivateNetwork : IDisposable
     /// <summary>The one address on which its ports are published; null for all of the machine's.</summary>
     public IPAddress? NodeAddress { get; }
 
+    /// <summary>The published ports that lack the node's consent, each with the line that it needs.</summary>
+    public IEnumerable<(PublishedPort Port, string Line)> FindClosed(IEnumerable<string> grants) => NodeAddress is not null
+        ? []
+        : PortConsent.FindClosed(Owner, grants).Select(it => (PortMap.Published(Owner, _owner.Ports, it.Port), it.Line));
+
     /// <summary>Sets up both ends of its new link, its firewall, and the gateway's sockets.</summary>
     public void Connect(StoredSpec stored, Links links)
     {

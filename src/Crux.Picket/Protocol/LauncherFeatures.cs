@@ -8,6 +8,7 @@ internal static class LauncherFeatures
     /// <summary>One for each such field.</summary>
     private static readonly Func<InstanceSpec, bool>[] LatestFields =
     [
+        spec => spec is { Confined: true, PrivateNetwork: true },
     ];
 
     public const string Gateway = "gateway", PrivateNetwork = "private-network";

@@ -10,7 +10,14 @@ internal static class HostUses
         .. from instance in instances
            where !instance.Spec.PrivateNetwork
            from use in instance.Spec.Uses
-           select new HostUse { Address = use.Address, User = instance.User, Caller = UsePorts.CallerOf(instance.Spec), Service = use.Service },
+           select new HostUse
+           {
+               Address = use.Address,
+               User = instance.User,
+               Caller = UsePorts.CallerOf(instance.Spec),
+               Service = use.Service,
+               Confined = instance.Spec.Confined,
+           },
     ];
 
     public static string Taken(string address) =>

@@ -13,6 +13,9 @@ public sealed class CallerHorde(string named, Func<string?>? ofInstance = null)
     /// <summary>Whether the caller runs under the uid of an instance.</summary>
     public bool IsInstance => ofInstance is not null;
 
+    /// <summary>Whether it is an instance that needs a rule to call a service outside its horde.</summary>
+    public Func<bool> IsConfined { get; init; } = () => false;
+
     /// <summary>The key of a remote caller.</summary>
     public Id128? Key { get; init; }
 

@@ -27,6 +27,8 @@ internal sealed class ReeveService(
                 throw RpcFault.Denied(foreign);
         }
         var abroad = horde.Length > 0 && hordes is not null ? await hordes.TrySignAbroadAsync(statement, context.CancellationToken) : null;
+        if (abroad is null && horde.Length > 0 && hordes is not null && CallerHorde.Find(context)!.IsConfined())
+            await hordes.DemandRuleAsync(statement, context.CancellationToken);
         var reply = new EnrollReply { Statement = abroad ?? signer.Sign(statement), Node = EntryShape.ToProto(self) };
         foreach (var name in request.Also.Prepend(request.Service))
             generations.SignedFor.Note(name);

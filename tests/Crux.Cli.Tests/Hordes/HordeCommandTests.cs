@@ -68,13 +68,15 @@ public sealed class HordeCommandTests(HordeFlock flock) : IClassFixture<HordeFlo
     }
 
     [Fact]
-    public async Task A_horde_can_demand_private_networks_and_the_doctor_warns_of_one_that_does_not()
+    public async Task A_horde_demands_private_networks_and_the_doctor_warns_of_one_that_does_not()
     {
-        await RunAsync("horde create closed --nodes all --deny host-network");
-        await RunAsync("horde create open --nodes all");
+        await RunAsync("horde create closed --nodes all");
+        await RunAsync("horde create open --nodes all --allow host-network");
 
-        var list = flock.Write("host.khan", "run web1 x0 { exec \"/bin/true\" }");
-        await RunAsync($"apply {list} --horde closed", "lacks 'network private'", ExitCode.Refused);
+        var metadata = flock.Write("cloud.khan", "run web1 x0 {\n exec \"/bin/true\"\n network private\n outbound link-local\n}");
+        await RunAsync($"apply {metadata} --horde closed", "(link-local)", ExitCode.Refused);
+        var list = flock.Write("host.khan", "run web1 x0 {\n exec \"/bin/true\"\n network host\n}");
+        await RunAsync($"apply {list} --horde closed", "shares its node's network", ExitCode.Refused);
         await RunAsync($"plan {list} --horde closed", "host-network", ExitCode.No);
         await RunAsync("doctor --json", "hordes-share-network", ExitCode.No);
     }

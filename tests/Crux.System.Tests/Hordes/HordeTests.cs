@@ -9,7 +9,8 @@ public sealed class HordeTests
     private const string Page = """
         run page1 {
           exec "/bin/sh" "-c" "echo $CRUX_INSTANCE $PASSWORD | tee index.html; exec busybox httpd -f -p ${port.http}"
-          port http
+          network private
+          port http publish
           check tcp on http
           env PASSWORD = "${secret.password}"
         }
@@ -23,6 +24,7 @@ public sealed class HordeTests
           uses "crux://bank/page1" as 127.0.0.1:9002
           uses galumph2 as 127.0.0.1:9003
           uses "crux://lab/galumph2" as 127.0.0.1:9004
+          uses own1 as 127.0.0.1:9005
           file "pages" from "pages.in"
           on change ignore
           volume data
@@ -65,6 +67,7 @@ public sealed class HordeTests
         Assert.DoesNotMatch("bank|gold|galumph2_9|shop--", seen);
 
         await CallAsync(shell, shared);
+        await LeaveHordeAsync(flock, shell, shared);
         await ConnectAsync(shell, dan);
         await HideArgumentsAsync(shell, dan, id);
         await ShadowAsync(flock, shell);
@@ -109,6 +112,31 @@ public sealed class HordeTests
         Assert.Contains("shop/galumph2_1 does not let bank/web call", await CallAsync("bank", "crux://shop/galumph2"));
         await shell.RunAsync("crux horde peer invite bank --export galumph2 --horde shop; crux horde peer accept store bank.invitation --horde bank");
         Assert.Contains("galumph2_1@shop", await CallAsync("bank", "crux://store/galumph2"));
+    }
+
+    // Through 'uses' to a plain program and to one with the library, and with the library itself.
+    private static async Task LeaveHordeAsync(RunningFlock flock, OperatorShell shell, LoadServer shared)
+    {
+        flock.Write("own.khan", """
+            run own1 {
+              exec "/bin/sh" "-c" "echo ours >index.html; exec busybox httpd -f -p 7021"
+              port http = 7021
+              check tcp on http
+            }
+            """);
+        await shell.RunAsync("crux apply own.khan --wait");
+        const string Inside = "crux exec probe1 --horde shop -- curl -s --max-time 10";
+        var client = $"$DOTNET_ROOT/dotnet $CRUX_ARTIFACT_DIR/{Path.GetFileName(Programs.Load)}.dll call --socket $CRUX__SOCKET --calls 1";
+        var library = $"crux exec galumph2 --horde shop -- sh -c '{client} --selector crux://lab/galumph2 | tail -n 1'";
+        await shell.UntilAsync($"! {Inside} 127.0.0.1:9005 && crux trust log | grep 'shop/probe1.*own1'");
+        await shell.RunAsync($"! {Inside} 127.0.0.1:7021 && ! {Inside} 10.77.0.1:7021 && ! {Inside} --http2-prior-knowledge 127.0.0.1:9004");
+        Assert.Contains("shop/galumph2_1 needs a rule to call galumph2_9", await shell.RunAsync(library));
+        Assert.Contains("needs a rule", await shell.RunAsync("crux trust why shop/probe1 own1", 1));
+
+        await shell.RunAsync("crux trust allow shop/probe1 own1; crux trust allow 'shop/*' galumph2");
+        Assert.Contains("ours", await shell.UntilAsync($"{Inside} 127.0.0.1:9005"));
+        Assert.Contains(shared.Listed, await shell.RunAsync(library));
+        await shell.RunAsync("crux delete own --wait");
     }
 
     private static async Task ShadowAsync(RunningFlock flock, OperatorShell shell)

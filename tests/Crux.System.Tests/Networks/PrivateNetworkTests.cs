@@ -98,6 +98,7 @@ public sealed class PrivateNetworkTests
         await UseLibraryAsync(flock, one, three);
         await SidecarStory.RunAsync(flock, one);
         await SurviveFirewallsAsync(one, three);
+        await AskConsentBehindFirewallAsync(flock, one, three);
         await ExplainUnfitNodeAsync(flock, one);
         await LeaveNothingAsync(flock, one, three);
     }
@@ -107,7 +108,7 @@ public sealed class PrivateNetworkTests
         // As with systemd-resolved, the machine's name server is on its loopback.
         var mount = one.Start("echo nameserver 127.0.0.53 >resolv.conf; mount --bind resolv.conf /etc/resolv.conf");
         Assert.Equal(0, await mount.WaitForExitAsync(RunningFlock.Limit, Cancel));
-        flock.Nodes[0].Start("--dns", "127.0.0.53:53");
+        flock.Nodes[0].Start("--dns", "127.0.0.53:53", "--consent", flock.Write("consent", ""));
         flock.Nodes[1].Start();
         flock.Nodes[2].Program = flock.Write("confined", $"#!/bin/sh\nexec setpriv --bounding-set -net_admin {Programs.Fulcrum} \"$@\"\n");
         flock.Nodes[2].Start();
@@ -154,14 +155,15 @@ public sealed class PrivateNetworkTests
         var inside = (await one.RunAsync("crux exec db1 -- busybox hostname -i")).Trim();
         var database = $"127.0.0.1:5432 10.77.0.1:5432 169.254.1.1:5432 {inside}:5432";
         flock.Write("shop.khan", """
-            run near1 where name == "node1" { exec "/bin/sleep" "7101" }
-            run apart1 where name == "node1" {
-              exec "/bin/sleep" "7102"
-              network private
+            run near1 where name == "node1" {
+              exec "/bin/sleep" "7101"
+              network host
             }
+            run apart1 where name == "node1" { exec "/bin/sleep" "7102" }
             """);
         await one.RunAsync("""
-            crux node assign node1 pool=shop; crux horde create shop --nodes 'pool == "shop"'; crux apply shop.khan --horde shop --wait
+            crux node assign node1 pool=shop; crux horde create shop --nodes 'pool == "shop"' --allow host-network
+            crux apply shop.khan --horde shop --wait
             """);
 
         Assert.Equal("10.77.0.1:7070\n", await one.RunAsync($"crux exec near1 --horde shop -- {Probe($"{database} 10.77.0.1:7070")}"));
@@ -209,10 +211,53 @@ public sealed class PrivateNetworkTests
         Assert.Contains("the chain FORWARD of the table ip filter", finding);
         Assert.Equal(theirs, await one.RunAsync("nft list table ip filter"));
 
-        await one.RunAsync("""nft 'add rule ip filter FORWARD iifname "crux*" accept; add rule ip filter FORWARD oifname "crux*" accept'""");
+        // The rules of the manual open one port.
+        await one.RunAsync("""
+            nft add rule ip filter FORWARD iifname '"crux*"' accept
+            nft add rule ip filter FORWARD ct state established,related accept
+            nft add rule ip filter FORWARD oifname '"crux*"' meta l4proto tcp ct original proto-dst 8080 accept
+            """);
+        await three.RunAsync(AskUdp.Replace("5555", "5556"), 1);
         await three.RunAsync($"{Curl} 10.77.0.1:8080");
         await one.UntilAsync("! crux doctor 2>&1 | grep -q firewall");
         await one.RunAsync("nft delete table ip filter");
+    }
+
+    private static async Task AskConsentBehindFirewallAsync(RunningFlock flock, OperatorShell one, OperatorShell three)
+    {
+        await one.RunAsync("""
+            nft -f - <<END
+            table inet filter {
+              chain input {
+                type filter hook input priority 0; policy drop;
+                ct state established,related accept
+                iif lo accept
+                meta l4proto { tcp, udp } th dport 23123-23124 accept
+              }
+            }
+            END
+            """);
+        // A port that was open closes, except for the node itself.
+        await one.UntilAsync("crux doctor 2>&1 | tr -s ' \n' ' ' | grep \"is closed to other machines. To open it, add the line 'publish 8\"");
+        Assert.Equal("", await three.RunAsync(Probe("10.77.0.1:8080")));
+        Assert.Equal("web1-0\n", await one.RunAsync($"{Curl} 127.0.0.1:8080"));
+
+        flock.Write("sql.khan", """
+            run sql1 where name == "node1" {
+              exec "/bin/busybox" "httpd" "-f" "-p" "5432"
+              network private
+              port sql = 5432 publish 5432
+              check tcp on sql
+            }
+            """);
+        await one.RunAsync("crux apply sql.khan");
+        await one.UntilAsync("crux why sql1 | tr -s ' \n' ' ' | grep \"drops by default, and its consent file lacks 'publish 5432'\"");
+        await one.RunAsync("echo publish 5432 >>consent");
+        await three.UntilAsync($"{Probe("10.77.0.1:5432")} | grep 5432");
+        Assert.Equal("", await three.RunAsync(Probe("10.77.0.1:8080")));
+
+        await one.RunAsync("crux delete sql; nft delete table inet filter");
+        await three.UntilAsync($"{Curl} 10.77.0.1:8080");
     }
 
     private static async Task ExplainUnfitNodeAsync(RunningFlock flock, OperatorShell shell)

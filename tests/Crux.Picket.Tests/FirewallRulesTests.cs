@@ -1,0 +1,125 @@
+using System.Net;
+using Crux.Picket.Containers;
+using Crux.Picket.Networks;
+using static Crux.Picket.Tests.Lab.Specs;
+
+namespace Crux.Picket.Tests;
+
+/// <summary>What a private network may reach, and who may reach it. These tests read rules, and send no packet.</summary>
+public sealed class FirewallRulesTests
+{
+    private static readonly IPAddress First = IPAddress.Parse("10.207.0.2"), Second = IPAddress.Parse("10.207.0.3");
+
+    private static InstanceSpec Confined => Sleeper("a").With(it => it.MergeFrom(new InstanceSpec { PrivateNetwork = true, Confined = true }));
+
+    [Fact]
+    public void Link_local_addresses_are_closed_inside_and_on_the_node_unless_a_line_opens_them()
+    {
+        const string Inside = "ip daddr 169.254.0.0/16 ct state new reject";
+        var ports = new Dictionary<string, int>();
+        Assert.Contains(Inside, InsideRules.Script(Confined, ports));
+        Assert.DoesNotContain("169.254", InsideRules.Script(Confined.With(it => it.LinkLocal = true), ports));
+        Assert.DoesNotContain("169.254", InsideRules.Script(Confined.With(it => it.Confined = false), ports));
+
+        var rules = new NodeRules(7, [], [], []);
+        var forward = ChainOf(rules, "before_others");
+        var refusal = forward.IndexOf("iifgroup 7 ip daddr 169.254.0.0/16 goto refuse");
+        Assert.InRange(refusal, 0, forward.IndexOf("iifgroup 7 counter name outbound_offered accept"));
+        Assert.Contains(
+            "iifgroup 7 ip daddr 169.254.0.0/16 ip saddr != { 10.207.0.2, 10.207.0.3 } goto refuse",
+            ChainOf(rules with { ReachLinkLocal = [First, Second] }, "before_others"));
+    }
+
+    [Theory]
+    [InlineData("", "5432 7000-udp 7001-udp chosen")]
+    [InlineData("publish 5432 # the database", "7000-udp 7001-udp chosen")]
+    [InlineData("publish 5432 udp\npublish 7000-7009\npublish chosen", "5432 7000-udp 7001-udp")]
+    [InlineData("publish 5432\npublish 6990-7000 udp\npublish chosen udp", "7001-udp chosen")]
+    [InlineData("publish all\npublish 0-65535\npublish 1-9000", "5432 7000-udp 7001-udp chosen")]
+    public void Behind_a_firewall_each_published_port_needs_its_own_consent(string file, string closed)
+    {
+        var spec = Confined.With(it => it.Ports.AddRange(
+        [
+            new() { Name = "sql", Number = 5432, Published = 5432 },
+            new() { Name = "a", Udp = true, Published = 7000 },
+            new() { Name = "b", Udp = true, Published = 7001 },
+            new() { Name = "any", Published = 0 },
+            new() { Name = "local", Published = 9090, Address = "127.0.0.1" },
+            new() { Name = "inside", Number = 80 },
+        ]));
+        var grants = ConsentRules.Parse(file, "consent").Grants;
+        var lines = PortConsent.FindClosed(spec, grants).Select(it => it.Line["publish ".Length..].Replace(' ', '-'));
+        Assert.Equal(closed, string.Join(' ', lines));
+
+        var attributes = NodeNeeds.Offered([], hasInit: false, grants).ToList();
+        var unmet = NodeNeeds.Of(spec).Where(need => need.Text.Contains("firewall") && !need.Attributes.Intersect(attributes).Any());
+        Assert.Equal(closed.Split(' ').Length, unmet.Count());
+        Assert.Empty(PortConsent.FindClosed(spec, [PortConsent.All]));
+        Assert.Empty(PortConsent.FindClosed(spec.With(it => it.Confined = false), grants));
+    }
+
+    [Fact]
+    public void Any_line_about_ports_grants_what_it_names_or_is_reported()
+    {
+        string[] words = ["5432", "0", "65535", "65536", "-1", "7-9", "9-7", "1-2-3", "-", "udp", "tcp", "all", "chosen", "\"1\"", "+1", "1e3"];
+        var random = new Random(115);
+        for (var i = 0; i < 5_000; i++)
+        {
+            var line = $"publish {string.Join(' ', random.GetItems(words, random.Next(4)))}";
+            var consent = ConsentRules.Parse(line, "consent");
+            Assert.True(consent.Grants.Count > 0 == (consent.Problem.Length == 0), line);
+            Assert.All(consent.Grants, grant => Assert.Matches("^publish (5432|65535|7|8|9|chosen)( udp)?$", grant));
+        }
+    }
+
+    [Theory]
+    [InlineData("inet", "input", "drop", "ct state established,related accept", true)]
+    [InlineData("ip", "input", "accept", "tcp dport 22 accept\nreject with icmpx admin-prohibited", true)]
+    [InlineData("ip", "input", "accept", "counter packets 1 bytes 60 # xt_REJECT", true)]
+    [InlineData("ip", "input", "accept", "iifname \"eth0\" ct state new log prefix \"in: \" drop", true)]
+    [InlineData("ip", "input", "accept", "iifname != \"lo\" jump ufw-logging-deny", true)]
+    [InlineData("ip", "input", "accept", "tcp dport 22 jump ufw-logging-deny\njump ufw-not-local", false)]
+    [InlineData("ip", "input", "accept", "ip saddr 192.0.2.1 drop\nct state invalid drop", false)]
+    [InlineData("ip", "input", "drop", "counter packets 0 bytes 0 accept", false)]
+    [InlineData("ip", "forward", "drop", "", false)]
+    [InlineData("ip6", "input", "drop", "", false)]
+    public void A_firewall_drops_by_default_through_its_policy_or_through_a_rule_for_all(
+        string family, string hook, string policy, string rules, bool drops)
+    {
+        var ruleset = $$"""
+            table inet crux_43000001 {
+                chain to_node {
+                    type filter hook input priority filter - 10; policy accept;
+                    reject
+                }
+            }
+            table {{family}} filter {
+                chain ufw-not-local {
+                    fib daddr type local counter packets 0 bytes 0 return
+                    counter packets 0 bytes 0 drop
+                }
+
+                chain INPUT {
+                    type filter hook {{hook}} priority filter; policy {{policy}};
+                    {{rules}}
+                }
+
+                chain ufw-logging-deny {
+                    drop
+                }
+            }
+            """;
+        Assert.Equal(drops, InputChains.NftDrops(ruleset));
+    }
+
+    [Theory]
+    [InlineData(":INPUT DROP [0:0]", true)]
+    [InlineData(":INPUT ACCEPT [0:0]\n-A INPUT -i lo -j ACCEPT\n-A INPUT -j REJECT --reject-with icmp-host-prohibited", true)]
+    [InlineData(":INPUT ACCEPT [0:0]\n:FORWARD DROP [0:0]\n-A INPUT -p tcp -m tcp --dport 25 -j DROP", false)]
+    public void So_does_one_of_the_old_iptables(string table, bool drops) => Assert.Equal(drops, InputChains.IptablesDrops(table));
+
+    private static List<string> ChainOf(NodeRules rules, string name) =>
+    [
+        .. rules.Script().Split('\n', StringSplitOptions.TrimEntries).SkipWhile(line => line != $"chain {name} {{").TakeWhile(line => line != "}"),
+    ];
+}
