@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 
 namespace Crux.System.Tests.Lab;
@@ -25,17 +26,18 @@ internal sealed class LabDirectory : IDisposable
         // Keep what a person asked to see after a failed test.
         if (Environment.GetEnvironmentVariable("CRUX_LAB_KEEP") is "1")
             return;
-        while (Directory.Exists(FullName))
-        {
-            try
-            {
-                Directory.Delete(FullName, recursive: true);
-            }
-            catch (DirectoryNotFoundException)
-            {
-                // An rm that a killed launcher started may still be emptying its trash.
-            }
-        }
+        // An rm that a killed launcher started may still be emptying its trash.
+        if (!TryDelete(FullName) && !TryDelete(FullName))
+            throw new IOException($"Can't delete {FullName}.");
+    }
+
+    // .NET can delete neither a name that is not UTF-8 nor a path that is too long.
+    private static bool TryDelete(string path)
+    {
+        using var removal = Process.Start(new ProcessStartInfo("rm", ["-rf", "--", path]) { RedirectStandardError = true })!;
+        removal.StandardError.ReadToEnd();
+        removal.WaitForExit();
+        return removal.ExitCode == 0;
     }
 
     private static void Sweep()
@@ -46,14 +48,8 @@ internal sealed class LabDirectory : IDisposable
             var dash = name.IndexOf('-', StringComparison.Ordinal);
             if (dash <= 0 || !int.TryParse(name[..dash], NumberStyles.None, CultureInfo.InvariantCulture, out var pid) || Directory.Exists($"/proc/{pid}"))
                 continue;
-            try
-            {
-                Directory.Delete(path, recursive: true);
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                // Another run sweeps at the same time, or another user's run made it.
-            }
+            // It fails if another run sweeps at the same time, or another user's run made it.
+            TryDelete(path);
         }
     }
 }
