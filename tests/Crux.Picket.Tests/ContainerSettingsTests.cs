@@ -153,7 +153,9 @@ public sealed class ContainerSettingsTests
             Libc.GiveTo(lab.Consent, 65_534, 0);
             await RefusesAsync("Another user can change", scratch);
             await UntilAsync(() => lab.Picket.Warnings.Any(it => it.Contains("consent file", StringComparison.Ordinal)), "the warning");
-            Assert.DoesNotContain(lab.Picket.ContainerAttributes, it => it.StartsWith("consent", StringComparison.Ordinal));
+            // That one comes from the lack of a firewall, and not from the file.
+            var attributes = lab.Picket.ContainerAttributes.Except(["consent publish all"]);
+            Assert.DoesNotContain(attributes, it => it.StartsWith("consent", StringComparison.Ordinal));
 
             InstanceSpec Sleeping(string id, ContainerSpec container) => Script(id, "sleep 600").In(image).With(it => it.Container = container);
 

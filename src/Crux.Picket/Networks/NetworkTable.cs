@@ -221,6 +221,7 @@ internal sealed class NetworkTable
             {
                 Closed = [.. closed.Select(it => it.Port)],
                 ReachLinkLocal = [.. networks.Where(it => NetworkLayout.ReachesLinkLocal(it.Owner)).Select(it => it.Address)],
+                OutboundOff = [.. networks.Where(it => it.Owner is { Confined: true, OutboundOff: true }).Select(it => it.Address)],
             });
             _closedPorts = closed is [var (port, line), ..]
                 ? $"This machine's firewall drops by default, so the published port {port.Outside} is closed to other machines. "

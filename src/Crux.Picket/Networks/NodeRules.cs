@@ -22,6 +22,9 @@ internal sealed record NodeRules(
     /// <summary>The instances that may connect to link-local addresses.</summary>
     public IReadOnlyList<IPAddress> ReachLinkLocal { get; init; } = [];
 
+    /// <summary>The instances with <c>outbound off</c>. They have that rule inside too, where a capability could lift it.</summary>
+    public IReadOnlyList<IPAddress> OutboundOff { get; init; } = [];
+
     public static string TableOf(int group) => $"crux_{group:x8}";
 
     /// <summary>A script that removes the table, whether or not it exists.</summary>
@@ -60,6 +63,7 @@ internal sealed record NodeRules(
             type filter hook input priority -10
             iifgroup != {{Group}} accept
             ct state established,related accept
+            {{Lines(OutboundOff.Select(NoOutbound))}}
             {{Lines(OpenPorts.Select(port => $"ip daddr != 127.0.0.0/8 tcp dport {port} accept"))}}
             goto refuse
           }
@@ -73,6 +77,7 @@ internal sealed record NodeRules(
             ct state established,related accept
             iifgroup {{Group}} ct state invalid drop
             iifgroup {{Group}} fib saddr . iif oif missing drop
+            {{Lines(OutboundOff.Select(NoOutbound))}}
             oifgroup {{Group}} ct status dnat counter name {{Inbound}}_offered accept
             oifgroup {{Group}} goto refuse
             oifname {{AnyInstance}} accept
@@ -91,6 +96,8 @@ internal sealed record NodeRules(
         """;
 
     private static string Lines(IEnumerable<string> rules) => string.Join('\n', rules);
+
+    private static string NoOutbound(IPAddress instance) => $"iifname {AnyInstance} ip saddr {instance} goto refuse";
 
     private static string Except(IReadOnlyList<IPAddress> sources) => sources.Count == 0 ? "" : $"ip saddr != {{ {string.Join(", ", sources)} }} ";
 

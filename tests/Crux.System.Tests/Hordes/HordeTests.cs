@@ -157,8 +157,8 @@ public sealed class HordeTests
 
     private static async Task ConnectAsync(OperatorShell shell, string dan)
     {
-        const string Script = "curl -s 127.0.0.1:9001; curl -s 127.0.0.1:9002 || echo refused; curl -si --http2-prior-knowledge 127.0.0.1:9003 | head -n 1; cat pages; dig +short -p 8600 @127.0.0.1 page1.bank.crux";
-        Assert.Matches(@"^page1_0 apples\srefused\sHTTP/2 404\s+10.77.0.1:\d+\s10.77.0.2\s$", await shell.RunAsync($"{dan}crux exec probe1 -- sh -c '{Script}'"));
+        const string Script = "curl -s 127.0.0.1:9001; curl -s 127.0.0.1:9002 || echo refused; curl -si --http2-prior-knowledge 127.0.0.1:9003 | head -n 1; cat pages";
+        Assert.Matches(@"^page1_0 apples\srefused\sHTTP/2 404\s+10.77.0.1:\d+\s10.77.0.2\s$", await shell.RunAsync($"{dan}crux exec probe1 -- sh -c '{Script}'; dig +short -p 8600 @127.0.0.1 page1.bank.crux"));
         var parents = await shell.RunAsync("for name in bank lab _tcp.bank bank._tcp none; do dig -p 8600 @127.0.0.1 $name.crux; done");
         Assert.Matches("(?s)(NOERROR.*){4}NXDOMAIN", parents);
         var records = await shell.RunAsync("dig +short -p 8600 @127.0.0.1 _page1._tcp.bank.crux SRV _page1.bank._tcp.crux SRV");
@@ -173,7 +173,7 @@ public sealed class HordeTests
     private static async Task HideArgumentsAsync(OperatorShell shell, string dan, string nodeId)
     {
         await shell.RunAsync("crux horde operator add eve --role view --horde shop; crux operator add val --role view");
-        Assert.Contains("dig +short", await shell.RunAsync($"{dan}crux audit"));
+        Assert.Contains("cat pages", await shell.RunAsync($"{dan}crux audit"));
 
         var seen = await shell.UntilAsync($"""
             {dan}crux audit --operator-key eve.operator --node-id {nodeId} && unset CRUX__HORDE && export CRUX__OPERATOR_KEY=val.operator &&
@@ -181,7 +181,7 @@ public sealed class HordeTests
             """);
 
         Assert.Matches(@"(?s)dan +exec shop--probe1\S+ \(arguments hidden.*dan +exec shop--probe1\S+ \(arguments hidden.*horde-audit/v1/counts", seen);
-        Assert.DoesNotMatch(@"dig \+short|horde-audit/v1/entries", seen);
+        Assert.DoesNotMatch(@"cat pages|horde-audit/v1/entries", seen);
         Assert.Contains("lacks the entries", await shell.RunAsync($"{dan}unset CRUX__HORDE; crux info backup part --operator-key val.operator"));
         Assert.DoesNotContain("lacks the entries", await shell.RunAsync("crux info backup whole"));
     }

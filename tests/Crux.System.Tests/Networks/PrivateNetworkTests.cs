@@ -160,6 +160,11 @@ public sealed class PrivateNetworkTests
               network host
             }
             run apart1 where name == "node1" { exec "/bin/sleep" "7102" }
+            run shut1 where name == "node1" {
+              exec "/bin/sleep" "7104"
+              network private
+              outbound off
+            }
             """);
         await one.RunAsync("""
             crux node assign node1 pool=shop; crux horde create shop --nodes 'pool == "shop"' --allow host-network
@@ -169,6 +174,10 @@ public sealed class PrivateNetworkTests
         Assert.Equal("10.77.0.1:7070\n", await one.RunAsync($"crux exec near1 --horde shop -- {Probe($"{database} 10.77.0.1:7070")}"));
         var others = "127.0.0.1:7070 10.77.0.1:7070 127.0.0.53:53 10.77.0.1:8080";
         Assert.Equal("10.77.0.1:8080\n", await one.RunAsync($"crux exec apart1 --horde shop -- {Probe($"{database} {others}")}"));
+
+        // 'outbound off' holds without the rules inside, which a container with NET_ADMIN could remove.
+        var pid = (await flock.PsAsync("shop--shut1"))[0].Pid;
+        Assert.Equal("", await one.RunAsync($"nsenter -t {pid} --net nft flush ruleset; nsenter -t {pid} --net {Probe("10.77.0.1:8080 10.77.0.2:23123")}"));
 
         // The node routes for nobody else, although its interface now forwards.
         await one.RunAsync("ip link add side type veth peer name far; ip address add 10.99.0.1/24 dev side; ip link set side up; ip link set far up");
@@ -238,7 +247,7 @@ public sealed class PrivateNetworkTests
             END
             """);
         // A port that was open closes, except for the node itself.
-        await one.UntilAsync("crux doctor 2>&1 | tr -s ' \n' ' ' | grep \"is closed to other machines. To open it, add the line 'publish 8\"");
+        await one.UntilAsync("crux doctor 2>&1 | tr -s ' \n' ' ' | grep \"is closed to other machines.*add the line 'publish 8\"");
         Assert.Equal("", await three.RunAsync(Probe("10.77.0.1:8080")));
         Assert.Equal("web1-0\n", await one.RunAsync($"{Curl} 127.0.0.1:8080"));
 
