@@ -41,6 +41,7 @@ internal static class StatusRules
             LastOutput = state.LastOutput,
             StartedUnixMs = state.StartedUnixMs,
             Stale = state.Stale,
+            HasOwnFiles = state.HasOwnFiles,
             FilesDigest = spec.FilesDigest,
             Beside = spec.Beside?.Id ?? "",
             WrittenPaths = { spec.WrittenPaths() },

@@ -2,15 +2,15 @@ using System.Diagnostics;
 
 namespace Crux.Pastiche.Tests;
 
-/// <summary>A tmpfs of 8 MiB over a directory, which a test can fill.</summary>
+/// <summary>A tmpfs of 8 MiB, or another size, over a directory, which a test can fill.</summary>
 internal sealed class SmallDisk : IDisposable
 {
     private readonly string _path;
 
-    public SmallDisk(string path)
+    public SmallDisk(string path, string size = "8m")
     {
         _path = Directory.CreateDirectory(path).FullName;
-        Run("mount", "-t", "tmpfs", "-o", "size=8m", "crux-full", _path);
+        Run("mount", "-t", "tmpfs", "-o", $"size={size}", "crux-full", _path);
     }
 
     private string Filler => Path.Join(_path, "filler");

@@ -20,6 +20,8 @@ internal static class ContainerMapper
             spec.Container = container;
     }
 
+    public static OwnerSpec? ToSpec(FileOwner? owner) => owner is { } it ? new() { User = (uint)it.User, Group = (uint)it.Group } : null;
+
     private static ContainerSpec Map(ProgramSettings program)
     {
         var settings = program.Container;
@@ -29,7 +31,7 @@ internal static class ContainerMapper
         {
             User = settings.User,
             Directory = settings.Directory,
-            Tmpfs = { settings.Tmpfs.Select(it => new TmpfsSpec { Path = it.Path, SizeBytes = it.SizeBytes }) },
+            Tmpfs = { settings.Tmpfs.Select(ToSpec) },
             SharedMemoryBytes = settings.SharedMemoryBytes,
             Init = settings.HasInit ?? isPrivate,
             Seccomp = settings.HasSeccomp ?? isPrivate,
@@ -46,6 +48,25 @@ internal static class ContainerMapper
             FilledVolumes = { settings.FilledVolumes },
             Capabilities = { settings.Capabilities.Order(StringComparer.Ordinal) },
             NoFileCapabilities = settings.HasFileCapabilities is false,
+            ReadOnly = settings.IsReadOnly,
+            DroppedCapabilities = { settings.DroppedCapabilities },
+            FileFolders = { settings.FileFolders },
+            NoFileLinks = settings.HasFileLinks is false,
         };
+    }
+
+    private static TmpfsSpec ToSpec(TmpfsLine line)
+    {
+        var spec = new TmpfsSpec
+        {
+            Path = line.Path,
+            SizeBytes = line.SizeBytes,
+            Owner = ToSpec(line.Owner),
+            NoExec = line.IsNoExec,
+            ReadOnly = line.IsReadOnly,
+        };
+        if (line.Mode is { } mode)
+            spec.Mode = (uint)mode;
+        return spec;
     }
 }

@@ -21,6 +21,8 @@ internal static class ImageRules
         : service.Program.Files.FirstOrDefault(file => file.Path[0] == '/')?.Path is { } path ? $"'{service.Name}' is not a container, so its file {path} needs a relative path. It is then in ${{dir}}"
         : service.Program.Folders.FirstOrDefault(folder => folder.Path[0] == '/').Path is { } place
             ? $"'{service.Name}' is not a container, so its folder {place} needs a relative path. It is then in ${{dir}}"
+        : service.Program.Files.Any(file => file.Owner is not null)
+            ? $"'{service.Name}' is not a container, so its files can't have 'owner'. Remove that: a plain program has one uid"
         : service.Program.Container.Words is [var word, ..] ? $"'{service.Name}' is not a container, so it can't have '{word}'. {AdviceFor(word)}"
         : null;
 

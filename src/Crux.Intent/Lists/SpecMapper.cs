@@ -43,11 +43,13 @@ internal sealed class SpecMapper(ManifestBinder binder)
         StopWithinMs = (int)program.StopWithin.TotalMilliseconds,
         Exclusive = program.IsExclusive,
         Image = artifact.Exec == ListFormat.ImageExec,
-        Volumes = { program.Volumes.Select(volume => new VolumeSpec { Name = volume.Name, Path = volume.Path }) },
+        Volumes = { program.Volumes.Select(volume => ToSpec(volume.Name, volume.Path, program.Container)) },
         Files = { program.Files.Select(file => ToSpec(file, content: null)) },
         Uses = { program.Uses.Select(use => new UseSpec { Service = use.Service, Address = use.Address.ToString() }) },
         Job = program.IsJob,
         Retries = program.Retries,
+        StartAttempts = program.StartAttempts,
+        MaxProcesses = program.MaxProcesses,
         StopSignal = program.StopSignal,
         EnvoyKeys = { program.EnvoyKeys },
         Beside = program.Beside is null ? null : new() { Service = program.Beside, Volumes = { program.SharedVolumes.Select(ToSpec) } },
@@ -67,11 +69,14 @@ internal sealed class SpecMapper(ManifestBinder binder)
 
     private static string? SecretOf(TemplatePart part) => part.Variable.StartsWith(TemplateText.SecretPrefix, StringComparison.Ordinal) ? part.Variable[TemplateText.SecretPrefix.Length..] : null;
 
+    private static VolumeSpec ToSpec(string volume, string path, ContainerSettings container) =>
+        new() { Name = volume, Path = path, ReadOnly = container.ReadOnlyVolumes.Contains(volume) };
+
     private static VolumeSpec ToSpec(SharedVolume volume) => new() { Name = volume.Name, Path = volume.Path, ReadOnly = volume.IsReadOnly };
 
     private static FileSpec ToSpec(FileLine file, Template? content)
     {
-        var spec = new FileSpec { Path = file.Path, Content = content };
+        var spec = new FileSpec { Path = file.Path, Content = content, Owner = ContainerMapper.ToSpec(file.Owner) };
         if (file.Mode is { } mode)
             spec.Mode = (uint)mode;
         return spec;

@@ -24,11 +24,12 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
 
     private static readonly string[] SharedPaths = ["/sys", "/etc/hosts", "/etc/resolv.conf"];
 
+    private readonly WritableLayer _layer = new(folder);
     private UnpackedImage? _image;
 
     private string Bundle => Path.Combine(folder.Scratch, "bundle");
 
-    private string State => Path.Combine(folder.Scratch, "state");
+    private string State => folder.RuntimeState;
 
     /// <summary>Why this machine can't run the container; null if it can.</summary>
     public static string? FindObstacle(InstanceSpec spec, Isolation isolation)
@@ -58,15 +59,18 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
     /// <exception cref="InstanceRefusedException">The image can't be used.</exception>
     public UnpackedImage Load() => _image ??= Refusing(() => new UnpackedImage(site.Artifacts, stored.Start.Spec));
 
-    /// <summary>Discards what the last run wrote, and opens what <see cref="PrepareRun"/> mounts.</summary>
+    /// <summary>Discards what the runtime knew of the last run, and opens what <see cref="PrepareRun"/> mounts.</summary>
     /// <exception cref="InstanceRefusedException">The node does not consent to what the container asks for.</exception>
     public RunSources Reset()
     {
         if (!InstanceUsers.IsInBlock(stored.User) || !site.Isolation.Mounts || stored.User % UserBlocks.Size != 0)
             throw new InstanceRefusedException("The instance has no block of uids, which a container needs.");
-        site.Trash.Add(folder.Scratch);
+        site.Trash.Add(State);
         Directory.CreateDirectory(Bundle);
         Directory.CreateDirectory(folder.Files);
+        foreach (var path in stored.Start.Spec.Container?.FileFolders.AsEnumerable() ?? [])
+            Directory.CreateDirectory(folder.Files + path);
+        _layer.Prepare(stored.User);
         Own(Directory.CreateDirectory(State, Modes.Private).FullName);
         var image = UserNamespace.Detach(Load().Source);
         try
@@ -93,24 +97,22 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
             : NameFiles.Of(folder);
         var crun = Enter(users);
         var root = MountRoot(sources.Image, users);
-        // A volume would hide a link in the image. No released list has container settings, so those keep their links.
-        var isInVolume = spec.Files.Where(file => file.Path[0] == '/').ToLookup(file => spec.Container is not null
-            && SidecarRules.AllVolumesOf(spec).Any(volume => file.Path.StartsWith($"{ContainerPaths.Of(volume)}/", StringComparison.Ordinal)));
-        foreach (var file in isInVolume[false])
-            Link(Refusing(() => root.Resolve(file.Path, followLast: false)), ContainerPaths.Files + file.Path);
+        foreach (var path in FilePlaces.Linked(spec))
+            Link(root, path);
         // Every user of the container may open /dev/stdout.
         File.SetUnixFileMode(streams.Output, Modes.Open);
         var container = spec.Container ?? new();
         var replaced = spec.Files.Select(file => file.Path).Concat(container.Mounts.Select(mount => mount.Target));
         List<BindMount> binds =
         [
-            new(folder.Work, ContainerPaths.Work, true), new(folder.Files, ContainerPaths.Files, false), new(socketFolder, ContainerPaths.Node, false),
+            new(folder.Work, ContainerPaths.Work, IsWritable: !container.ReadOnly),
+            new(folder.Files, ContainerPaths.Files, false),
+            new(socketFolder, ContainerPaths.Node, false),
             .. shared.Where(it => Libc.RealPath(it.Source) is not null && !replaced.Contains(it.Target))
                 .Select(it => new BindMount(it.Source, it.Target, false)),
-            .. spec.Folders.Where(copy => copy.Path[0] == '/').Select(copy => new BindMount(folder.Files + copy.Path, copy.Path, false)),
+            .. FilePlaces.Mounted(spec).Select(path => new BindMount(folder.Files + path, path, false)),
             .. SidecarRules.AllVolumesOf(spec)
                 .Select(it => new BindMount(site.Volumes.PathOf(SidecarRules.IdOf(spec, it)), ContainerPaths.Of(it), !it.ReadOnly)),
-            .. isInVolume[true].Select(file => new BindMount(folder.Files + file.Path, file.Path, false)),
             .. sources.Host.Attach(Bundle, users, stored.User),
         ];
         if (container.Init)
@@ -164,22 +166,27 @@ internal sealed class Container(LauncherSite site, StoredSpec stored, InstanceFo
 
     private RootedTree MountRoot(SafeFileHandle image, SafeFileHandle users)
     {
-        var (bundle, layer) = (new DirectoryInfo(Bundle), Directory.CreateDirectory(Path.Combine(folder.Scratch, "layer"), Modes.Private));
+        var bundle = new DirectoryInfo(Bundle);
         var (lower, root) = (bundle.CreateSubdirectory("image").FullName, bundle.CreateSubdirectory("rootfs").FullName);
         UserNamespace.AttachMapped(image, users, lower);
-        Own(layer.CreateSubdirectory("upper").FullName);
-        layer.CreateSubdirectory("work");
-        OverlayMount.Mount(Load().Trees.Select(tree => Path.Join(lower, tree)), layer.FullName, root, obeysFiles: Load().HasFileCapabilities);
+        OverlayMount.Mount(Load().Trees.Select(tree => Path.Join(lower, tree)), _layer.Root, root, obeysFiles: Load().HasFileCapabilities);
         // It shows the layers of all images, and the container's root could read them.
         OverlayMount.Unmount(lower);
-        return new RootedTree(root);
+        // Without room for its work directory, overlayfs mounts read-only and reports success.
+        return Libc.IsReadOnly(root)
+            ? throw new IOException($"Can't write to {_layer.Root}. Free some space on its disk: see 'crux node disk'.")
+            : new RootedTree(root);
     }
 
-    private void Link(string place, string target)
+    private void Link(RootedTree root, string path)
     {
+        var place = Refusing(() => root.Resolve(path, followLast: false));
+        // There is the link of an earlier run, or a file that the program has put in its place, which must last.
+        if (_layer.HasChanged(place[root.Root.Length..]))
+            return;
         RawFiles.CreateDirectory(Path.GetDirectoryName(place)!, created: Own);
         RootedTree.Remove(place);
-        RawFiles.CreateLink(place, target);
+        RawFiles.CreateLink(place, ContainerPaths.Files + path);
         Own(place);
     }
 }

@@ -50,6 +50,8 @@ internal static class FileCapabilities
     public static bool Apply(ulong named, ContainerSpec? container)
     {
         var listed = Names.Index().Where(it => container?.Capabilities.Contains(it.Item) is true);
-        return container is not { NoFileCapabilities: true } && (named & listed.Aggregate(AlwaysGiven, (set, it) => set | (1UL << it.Index))) != 0;
+        // With a permitted capability outside the bounding set, exec would fail. If no file has anything to give, all are ignored.
+        var given = container?.DroppedCapabilities.Contains("NET_BIND_SERVICE") is true ? 0 : AlwaysGiven;
+        return container is not { NoFileCapabilities: true } && (named & listed.Aggregate(given, (set, it) => set | (1UL << it.Index))) != 0;
     }
 }

@@ -28,7 +28,7 @@ internal static class RuntimeConfig
             ["env"] = Strings(variables.DistinctBy(variable => variable.Split('=', 2)[0])),
             ["cwd"] = container.Directory.Length > 0 ? container.Directory : image.Directory,
             ["user"] = new JsonObject { ["uid"] = user.User, ["gid"] = user.Group, ["additionalGids"] = new JsonArray([.. user.Groups.Append(UserNamespace.SharedGroup).Select(id => (JsonNode)id)]) },
-            ["capabilities"] = CapabilitiesOf(user, [.. container.Capabilities.Select(name => $"CAP_{name}")], unpacked.HasFileCapabilities),
+            ["capabilities"] = CapabilitiesOf(user, container, unpacked.HasFileCapabilities),
             ["rlimits"] = new JsonArray([.. spec.Ulimits.Select(Limit)]),
             ["noNewPrivileges"] = !unpacked.HasFileCapabilities,
         };
@@ -39,18 +39,18 @@ internal static class RuntimeConfig
         var linux = new JsonObject { ["namespaces"] = new JsonArray([.. Namespaces.Select(type => new JsonObject { ["type"] = type })]) };
         if (container.Seccomp)
             linux["seccomp"] = SeccompFilter.Create(isAdministrator: container.Capabilities.Contains("SYS_ADMIN"));
-        var chosen = binds.Select(Bind).Concat(container.Tmpfs.Select(it => Tmpfs("tmpfs", it.Path, it.SizeBytes)));
+        var chosen = binds.Select(Bind).Concat(container.Tmpfs.Select(it => Tmpfs("tmpfs", it)));
         return new()
         {
             ["ociVersion"] = "1.0.2",
             ["process"] = process,
-            ["root"] = new JsonObject { ["path"] = root },
+            ["root"] = new JsonObject { ["path"] = root, ["readonly"] = container.ReadOnly },
             ["mounts"] = new JsonArray(
             [
                 Mount("proc", "proc", "/proc", "nodev", "noexec"),
                 Mount("tmpfs", "tmpfs", "/dev", "mode=755", "size=1m"),
                 Mount("devpts", "devpts", "/dev/pts", "noexec", "newinstance", "ptmxmode=0666", "mode=0620"),
-                Tmpfs("shm", "/dev/shm", container.SharedMemoryBytes),
+                Tmpfs("shm", new() { Path = "/dev/shm", SizeBytes = container.SharedMemoryBytes, NoExec = container.ReadOnly }),
                 // An outer one first, so that it hides no inner one.
                 .. chosen.OrderBy(mount => (string?)mount["destination"], StringComparer.Ordinal),
             ]),
@@ -72,9 +72,11 @@ internal static class RuntimeConfig
     }
 
     // A user other than root keeps a capability across exec only if it is ambient.
-    private static JsonObject CapabilitiesOf(ImageUser user, string[] added, bool hasFileCapabilities)
+    private static JsonObject CapabilitiesOf(ImageUser user, ContainerSpec container, bool hasFileCapabilities)
     {
-        string[] all = [.. Capabilities.Union(added)];
+        string[] added = [.. container.Capabilities.Select(name => $"CAP_{name}")];
+        var dropped = container.DroppedCapabilities.Select(name => $"CAP_{name}");
+        string[] all = [.. Capabilities.Except(dropped).Union(added)];
         var (held, ambient) = user.User == 0 ? (all, []) : (added, added);
         return new()
         {
@@ -93,8 +95,19 @@ internal static class RuntimeConfig
     private static JsonObject Bind(BindMount bind) =>
         Mount("bind", bind.Source, bind.Target, "rbind", bind.HasDevices ? "noexec" : "nodev", bind.IsWritable ? "rw" : "ro");
 
-    private static JsonObject Tmpfs(string name, string target, long sizeBytes) =>
-        Mount("tmpfs", name, target, ["nodev", "mode=1777", .. sizeBytes > 0 ? [$"size={sizeBytes}"] : Array.Empty<string>()]);
+    private static JsonObject Tmpfs(string name, TmpfsSpec tmpfs)
+    {
+        List<string> options = ["nodev", $"mode={(tmpfs.HasMode ? Convert.ToString(tmpfs.Mode, 8) : "1777")}"];
+        if (tmpfs.SizeBytes > 0)
+            options.Add($"size={tmpfs.SizeBytes}");
+        if (tmpfs.Owner is { } owner)
+            options.AddRange([$"uid={owner.User}", $"gid={owner.Group}"]);
+        if (tmpfs.NoExec)
+            options.Add("noexec");
+        if (tmpfs.ReadOnly)
+            options.Add("ro");
+        return Mount("tmpfs", name, tmpfs.Path, [.. options]);
+    }
 
     private static JsonObject Mount(string type, string source, string target, params string[] options) =>
         new() { ["type"] = type, ["source"] = source, ["destination"] = target, ["options"] = Strings([.. options, "nosuid"]) };

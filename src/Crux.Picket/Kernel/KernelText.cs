@@ -36,7 +36,7 @@ public static class KernelText
     public static string Advice(KernelActionKind kind) => kind switch
     {
         KernelActionKind.OomKill => "Raise 'memory' in its list, or free memory on the node.",
-        KernelActionKind.ForkRefused => $"An instance may have {Cgroup.MaxTasks} of them, or fewer if the launcher's cgroup has a limit.",
+        KernelActionKind.ForkRefused => $"An instance may have {Cgroup.MaxTasks} of them, unless 'processes' or the launcher's cgroup says fewer.",
         KernelActionKind.Throttled => "Raise 'cpu' in its list if it is too slow.",
         _ => "",
     };

@@ -67,16 +67,15 @@ internal sealed class Instance
     {
         if (_state.BootId != ProcessStat.BootId && !Lifecycle.IsFinished(Spec, _state))
         {
-            _state.Interrupted |= _state.Phase is not (InstancePhase.Stopped or InstancePhase.Stopping);
-            if (_state.Phase != InstancePhase.Stopped)
-                (_state.LastExit, _state.StoppedUnixMs) = ("the machine restarted", DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-            (_state.Phase, _state.Pid, _state.LeaseBootMs, _leaseMs) = (InstancePhase.Stopped, 0, 0, 0);
+            Lifecycle.Rebooted(_state, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+            _leaseMs = 0;
         }
         if ((_tree = ProcessTree.Adopt(_state, ExitSource.Matters(Spec))) is not null)
             _log.Open(OwnUser);
         if (_tree?.Main is { } main && _state.Network is not null && !SidecarRules.SharesNetwork(Spec))
             _site.Networks.Adopt(Stored, _state.Network, main);
-        ScrubIfStopped();
+        if (_state.Phase == InstancePhase.Stopped)
+            Tidy();
         Publish();
     }
 
@@ -317,7 +316,7 @@ internal sealed class Instance
         Lifecycle.Exited(Spec, _state, succeeded, leaseEnded, now);
         if (_state.Phase == InstancePhase.Stopped)
             _state.StoppedUnixMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-        ScrubIfStopped();
+        Tidy();
         Save();
     }
 
@@ -340,7 +339,7 @@ internal sealed class Instance
                 _state.Cgroups.Add(cgroup.Directories);
                 Write();
                 _site.Isolation.Cgroups.Prepare();
-                cgroup.Create(Spec.CpuMillis, Spec.MemoryBytes);
+                cgroup.Create(Spec.CpuMillis, Spec.MemoryBytes, SpecRules.MaxTasksOf(Spec));
                 cgroup.Add(process.Pid);
                 if (!Lifecycle.MayRun(Spec, LeaseMs + Lifecycle.LeaseKillMs, Libc.BootMs))
                     throw new IOException("The lease ran out during the start.");
@@ -355,11 +354,7 @@ internal sealed class Instance
         }
     }
 
-    private void ScrubIfStopped()
-    {
-        if (_state.Phase == InstancePhase.Stopped)
-            Try(() => Folder.Scrub(Stored, _site.Trash), "remove the secrets");
-    }
+    private void Tidy() => Try(() => EndedRun.Tidy(Stored, Folder, _state, _site.Trash), "remove the secrets");
 
     private void Save()
     {

@@ -80,7 +80,7 @@ internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Sa
             File.Delete(temporary);
             using (var file = Libc.Open(temporary, Libc.WriteOnly | Libc.Create))
                 RandomAccess.Write(file, bytes, 0);
-            var (user, group) = spec.HasMode ? sandbox.Owner : (stored.User, stored.User);
+            var (user, group) = OwnerOf(spec);
             if (ownUser)
                 Libc.GiveTo(temporary, user, group);
             // A container has many users, and nobody outside it can reach its folder.
@@ -91,6 +91,11 @@ internal sealed class InstanceFiles(StoredSpec stored, InstanceFolder folder, Sa
         }
         return changed.Count > 0;
     }
+
+    private (uint User, uint Group) OwnerOf(FileSpec file) =>
+        file.Owner is { } named ? (stored.User + named.User, stored.User + named.Group)
+        : file.HasMode ? sandbox.Owner
+        : (stored.User, stored.User);
 
     // The instance owns the file, so it may have locked it or made it huge.
     private static bool HasContent(string path, byte[] bytes)

@@ -23,8 +23,11 @@ internal sealed class InstanceFolder(string root)
 
     public string Files => Path.Combine(root, "files");
 
-    /// <summary>What one run of a container writes.</summary>
+    /// <summary>What a container and its runtime write.</summary>
     public string Scratch => Path.Combine(root, "scratch");
+
+    /// <summary>What the runtime keeps of one run, which includes the environment.</summary>
+    public string RuntimeState => Path.Combine(Scratch, "state");
 
     /// <summary>The folders into which the instance writes, without its volumes.</summary>
     public string[] Written => [Work, Temp, Scratch];
@@ -59,7 +62,7 @@ internal sealed class InstanceFolder(string root)
 
     public void WriteSpec(StoredSpec spec) => DurableFile.Replace(SpecPath, spec.ToByteArray());
 
-    /// <summary>Removes all that may hold a secret, from the disk and from <paramref name="stored"/>. No process of the instance may be running.</summary>
+    /// <summary>Removes the launcher's copies of secrets, from the disk and from <paramref name="stored"/>. No process of the instance may be running.</summary>
     public void Scrub(StoredSpec stored, Trash trash)
     {
         var spec = stored.Start.Spec;
@@ -74,7 +77,7 @@ internal sealed class InstanceFolder(string root)
             spec.Secrets.Clear();
             WriteSpec(stored);
         }
-        trash.Add(Scratch);
+        trash.Add(RuntimeState);
     }
 
     /// <summary>Replaces the state so that it survives a power loss.</summary>

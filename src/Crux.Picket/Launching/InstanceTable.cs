@@ -24,6 +24,9 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     /// <summary>How long the node has to start an instance again that a shutdown or a reboot has stopped.</summary>
     private const int ReturnMs = 15 * 60_000;
 
+    /// <summary>So much longer if it is a container with files of its own. Its start may wait for secrets, and so for other nodes.</summary>
+    private const int FilesReturnMs = 24 * 3_600_000;
+
     private readonly ConcurrentDictionary<string, Instance> _instances = new();
     private readonly HashSet<uint> _users = [];
     private readonly KeyedLock _ids = new(), _volumeOwners = new();
@@ -50,7 +53,7 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
 
     /// <summary>Whether it will not run again, so that its files may be removed.</summary>
     public bool HasEnded(Instance instance) => instance.View.State is { Phase: InstancePhase.Stopped } state
-        ? !state.Interrupted || Libc.BootMs >= Volatile.Read(ref _returnByMs)
+        ? !state.Interrupted || Libc.BootMs - (state.HasOwnFiles ? FilesReturnMs : 0) >= Volatile.Read(ref _returnByMs)
         : Lifecycle.IsFinished(instance.Spec, instance.View.State);
 
     /// <summary>Call it when a node connects. The time for starting interrupted instances again counts from the first call.</summary>
@@ -289,6 +292,7 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
             var runs = All.Where(it => it.Stored.User == stored.User).Select(it => it.View.State.Runs).DefaultIfEmpty().Max();
             var before = previous?.View.State ?? new();
             var state = new InstanceState { Runs = runs, LastExit = before.LastExit, LastOutput = before.LastOutput, LeaseBootMs = call.LeaseBootMs };
+            state.WasUp = before.Interrupted && before.WasUp;
             var instance = new Instance(site, stored, folder, state, changed);
             instance.Begin();
             _instances[call.Spec.Id] = instance;
@@ -327,7 +331,7 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
         var spec = stored.Start.Spec;
         var image = spec.Image ? new UnpackedImage(site.Artifacts, spec) : null;
         // A copy that a crash has cut short.
-        Array.ForEach(Directory.GetFileSystemEntries(path), RootedTree.Remove);
+        RootedTree.Empty(path);
         if (image is not null && spec.Container?.FilledVolumes.Contains(volume.Name) is true)
             image.Fill(ContainerPaths.Of(volume), path, stored.User);
         var (user, group, mode) = image?.AccessAt(ContainerPaths.Of(volume)) ?? (0, 0, Modes.Private);

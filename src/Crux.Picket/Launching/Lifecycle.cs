@@ -41,6 +41,8 @@ internal static class Lifecycle
     /// <param name="leaseEnded">Whether the launcher ended the process because its lease ran out.</param>
     public static void Exited(InstanceSpec spec, InstanceState state, bool succeeded, bool leaseEnded, long now)
     {
+        var hasLasted = state.Pid != 0 && (state.Interrupted || now - state.StartedBootMs >= StableMs);
+        state.WasUp |= hasLasted || state.PassedRun > 0;
         (state.Pid, state.StartTicks) = (0, 0);
         state.Failures = now - state.StartedBootMs >= StableMs ? 0 : state.Failures;
         state.Phase = (state.Phase, spec.Restart, succeeded) switch
@@ -51,10 +53,27 @@ internal static class Lifecycle
             _ when spec.Job => state.Restarts < spec.Retries ? InstancePhase.Backoff : InstancePhase.Failed,
             (_, RestartPolicy.Never or RestartPolicy.OnFailure, true) => InstancePhase.Exited,
             (_, RestartPolicy.Never, false) => InstancePhase.Failed,
+            _ when !HasAttemptsLeft(spec, state) => InstancePhase.Failed,
             _ => InstancePhase.Backoff,
         };
         if (state.Phase == InstancePhase.Backoff)
             state.DueBootMs = now + Math.Min(MaxBackoffMs, FirstBackoffMs << Math.Min(state.Failures++, 16));
+    }
+
+    /// <summary>Stops an instance that an earlier boot of the machine has left.</summary>
+    public static void Rebooted(InstanceState state, long nowUnixMs)
+    {
+        state.Interrupted |= state.Phase is not (InstancePhase.Stopped or InstancePhase.Stopping);
+        // Nobody knows how long it had run.
+        state.WasUp |= state.Phase is InstancePhase.Starting or InstancePhase.Stopping;
+        if (state.Phase != InstancePhase.Stopped)
+        {
+            state.LastExit = "the machine restarted";
+            state.StoppedUnixMs = nowUnixMs;
+        }
+        state.Phase = InstancePhase.Stopped;
+        state.Pid = 0;
+        state.LeaseBootMs = 0;
     }
 
     /// <summary>Describes a wait status for people.</summary>
@@ -74,4 +93,8 @@ internal static class Lifecycle
             var signal => $"killed by signal {signal}",
         },
     };
+
+    // What has been up is a server. It may fail at once only because something that it needs is still away, so it has no limit.
+    private static bool HasAttemptsLeft(InstanceSpec spec, InstanceState state) =>
+        spec.StartAttempts == 0 || spec.WasUp || state.WasUp || state.Restarts + 1 < spec.StartAttempts;
 }

@@ -26,11 +26,16 @@ internal static class SpecRules
             return "The instance has no command. Add an 'exec' line, or publish it with --exec.";
         if (spec.CpuMillis < 0 || spec.MemoryBytes < 0 || spec.StopWithinMs < 0 || spec.DrainWithinMs < 0)
             return "The limits 'cpu', 'memory' and 'stop within' can't be negative.";
+        if (spec.MaxProcesses is < 0 or > Linux.Cgroup.MaxTasks || spec.StartAttempts < 0)
+            return $"'processes' can be {Linux.Cgroup.MaxTasks} at most, and neither that nor 'attempts' can be negative.";
         if (spec.Environment.Any(variable => !IsVariableName(variable.Name)))
             return "The name of an environment variable needs letters, digits, '_', '.', ':' or '-', and must start with a letter or '_'.";
         return FindPortProblem(spec) ?? FindCheckProblem(spec) ?? FindResourceProblem(spec) ?? FindTextProblem(spec)
             ?? ContainerRules.FindProblem(spec);
     }
+
+    /// <summary>The limit of its cgroup, in which a container's runtime is one more process; 0 for the default.</summary>
+    public static int MaxTasksOf(InstanceSpec spec) => spec is { Image: true, MaxProcesses: > 0 } ? spec.MaxProcesses + 1 : spec.MaxProcesses;
 
     /// <summary>A copy without anything that may hold a secret.</summary>
     public static InstanceSpec Summarize(InstanceSpec spec)

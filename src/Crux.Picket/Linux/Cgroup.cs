@@ -30,11 +30,15 @@ internal sealed class Cgroup(IReadOnlyList<string> directories)
     }
 
     /// <summary>Creates it with these limits; 0 means no limit.</summary>
-    public void Create(int cpuMillis, long memoryBytes)
+    /// <param name="maxTasks">0 for <see cref="MaxTasks"/>.</param>
+    /// <exception cref="IOException">The machine refuses, or can't obey <paramref name="maxTasks"/>.</exception>
+    public void Create(int cpuMillis, long memoryBytes, int maxTasks = 0)
     {
         foreach (var directory in directories)
             Directory.CreateDirectory(directory);
-        Set("pids.max", $"{MaxTasks}");
+        if (maxTasks > 0 && !Lines("pids.max").Any())
+            throw new IOException("'processes' needs the cgroup controller pids, which this launcher can't use. Run it as root.");
+        Set("pids.max", $"{(maxTasks > 0 ? maxTasks : MaxTasks)}");
         if (cpuMillis > 0)
         {
             var quota = Math.Max(MinQuotaMicroseconds, cpuMillis * PeriodMicroseconds / 1000);

@@ -10,6 +10,10 @@ internal sealed class ExitKeeper(ProcessHandle process) : IDisposable
 
     private static readonly TimeSpan ForkLimit = TimeSpan.FromSeconds(30), ExitLimit = TimeSpan.FromSeconds(1), Pause = TimeSpan.FromMilliseconds(1);
 
+    private static readonly TimeSpan QuickExit = TimeSpan.FromMilliseconds(50), FlushLimit = TimeSpan.FromMinutes(10);
+
+    private int _isDisposed;
+
     /// <summary>The start of a command. It runs the rest as its child, in a new session, and exits as that does.</summary>
     public static string[] Command => [Spawner.Tool("setsid"), "--fork", "--wait"];
 
@@ -47,8 +51,20 @@ internal sealed class ExitKeeper(ProcessHandle process) : IDisposable
     /// <summary>Call it only when the child's result is recorded.</summary>
     public void Dispose()
     {
-        if (!process.Handle.IsClosed)
-            Release();
+        if (Interlocked.Exchange(ref _isDisposed, 1) == 1)
+            return;
+        process.Signal(Libc.SigCont);
+        // It is the last to leave a container's mounts, and the kernel then flushes the disk. The supervisor must not wait for that.
+        if (process.WaitForExit(QuickExit))
+            Finish();
+        else
+            new Thread(Finish) { IsBackground = true }.Start();
+    }
+
+    private void Finish()
+    {
+        if (Release() is null && process.WaitForExit(FlushLimit))
+            process.Reap();
         process.Dispose();
     }
 

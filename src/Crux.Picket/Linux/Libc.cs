@@ -67,6 +67,15 @@ internal static unsafe partial class Libc
         return StatFileSystem(path, status) == 0 ? (status[TotalField], status[FreeField]) : default;
     }
 
+    /// <summary>Whether the mount that holds <paramref name="path"/> refuses writes.</summary>
+    public static bool IsReadOnly(string path)
+    {
+        const int FlagsField = 9, ReadOnlyFlag = 1;
+        var status = stackalloc ulong[32];
+        Demand(StatFileSystem(path, status), $"inspect {path}");
+        return (status[FlagsField] & ReadOnlyFlag) != 0;
+    }
+
     public static ulong InodeOf(string path)
     {
         const int WantInode = 0x100, InodeField = 4;

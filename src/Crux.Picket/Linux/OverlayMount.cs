@@ -22,11 +22,11 @@ internal static class OverlayMount
         {
             // By descriptor, because a comma or a colon in a path would end the option, and 128 paths would not fit.
             List<string> options = [$"lowerdir={string.Join(':', lower.Reverse().Select(Open))}"];
-            // Without "volatile", each unmount would flush the whole disk.
             if (changes is not null && Open(changes) is var above)
-                options.Add($"upperdir={above}/upper,workdir={above}/work,volatile");
-            if (makesLayer)
-                options.Add(SelfContained);
+                options.Add($"upperdir={above}/upper,workdir={above}/work");
+            // With "volatile" an unmount does not flush the whole disk, but fsync does nothing. So a container's files can't have it.
+            // An index would tie those files to the inodes of the image, which may be unpacked again.
+            options.Add(makesLayer ? $"volatile,{SelfContained}" : "index=off");
             var result = Libc.Mount("overlay", target, "overlay", NoDevices | (obeysFiles ? 0 : NoSetuid), string.Join(',', options));
             Libc.Demand(result, "mount the image (containers need Linux 5.19 with overlayfs)");
         }

@@ -9,6 +9,13 @@ internal static class LauncherFeatures
     private static readonly Func<InstanceSpec, bool>[] LatestFields =
     [
         spec => spec is { Confined: true, PrivateNetwork: true },
+        spec => spec.MaxProcesses > 0,
+        spec => spec.StartAttempts > 0,
+        spec => spec.Volumes.Any(volume => volume.ReadOnly),
+        spec => spec.Files.Any(file => file.Owner is not null),
+        spec => spec.Container is { ReadOnly: true } or { NoFileLinks: true },
+        spec => spec.Container is { DroppedCapabilities.Count: > 0 } or { FileFolders.Count: > 0 },
+        spec => spec.Container?.Tmpfs.Any(it => it.HasMode || it.Owner is not null || it.NoExec || it.ReadOnly) is true,
     ];
 
     public const string Gateway = "gateway", PrivateNetwork = "private-network";

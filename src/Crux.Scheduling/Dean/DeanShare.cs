@@ -76,6 +76,7 @@ internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment A
     {
         var spec = service.SpecFor(assignment.Id, assignment.Index);
         spec.Beside?.Id = assignment.Beside;
+        spec.WasUp = assignment.WasUp;
         return spec;
     }
 

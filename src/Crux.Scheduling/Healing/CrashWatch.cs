@@ -40,10 +40,10 @@ internal sealed class CrashWatch
             Remember(instance, book, now);
 
         var isWidespread = 2 * crashing.Count > instances.Count && crashing.DistinctBy(it => it.Node).Count() >= WidespreadNodes;
-        var moves = down.ConvertAll(it => (Instance: it, At: whyStay is null ? MoveTimeOf(it, isWidespread) : Instant.Never));
+        var moves = down.ConvertAll(it => (Instance: it, At: WhyStays(it) is null ? MoveTimeOf(it, isWidespread) : Instant.Never));
         var dues = moves.Select(move => move.At).Concat(_counts.Values.Select(it => it.Due)).Concat(_failures.Values.Select(it => it.Until));
         var left = _failures.Where(it => !instances.Any(instance => instance.Node == it.Key && instance.Assignment.Index == it.Value.Index));
-        var notes = moves.Select(move => DescribeCrashing(service, move.Instance, whyStay ?? WhyWait(move.At, now)))
+        var notes = moves.Select(move => DescribeCrashing(service, move.Instance, WhyStays(move.Instance) ?? WhyWait(move.At, now)))
             .Concat(left.Select(it => $"{service}.{it.Value.Index} has left {it.Value.Node}, where it kept crashing: {it.Value.LastExit}."));
         return new ServiceHealth
         {
@@ -53,7 +53,14 @@ internal sealed class CrashWatch
             Notes = [.. notes.Take(MaxNotes)],
             Due = dues.Where(due => due > now).Append(Instant.Never).Min(),
         };
+
+        string? WhyStays(PlacedInstance instance) => whyStay ?? FindTie(instance);
     }
+
+    /// <summary>Why this one instance does not move to get away from a crash, as a clause; null if it may.</summary>
+    public static string? FindTie(PlacedInstance instance) => instance.Report?.Status.HasOwnFiles is true
+        ? "its container has written files, which a move would discard. 'crux restart' replaces it with a new one"
+        : null;
 
     private static string WhyWait(Instant moveAt, Instant now) =>
         moveAt <= now ? "no other node can take it, or it has crashed on those too"

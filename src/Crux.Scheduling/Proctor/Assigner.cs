@@ -1,3 +1,4 @@
+using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Khan.Planning;
 using Crux.Machines.Registry;
@@ -84,6 +85,12 @@ internal sealed class Assigner(ulong epoch, NodeBook book, ShareComposer shares)
             Follows = { service.Statement.On is null ? [] : service.Statement.PlacedAfter() },
             Beside = main,
             StandIn = facts.Restraint == Restraint.NodesMissing,
+            WasUp = program.StartAttempts > 0 && ResumesService(index, facts),
         };
     }
+
+    // After the loss of a node, a program may fail only because what it needs is not back yet. That must not use up its attempts.
+    private static bool ResumesService(int index, ServiceFacts facts) =>
+        facts.Versions.Record?.Current.Phase is RolloutPhase.Done or RolloutPhase.Reverted
+        && facts.At(index).All(instance => instance.State == InstanceStates.Unknown);
 }

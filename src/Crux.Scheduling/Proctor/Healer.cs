@@ -18,6 +18,7 @@ internal sealed class Healer
         service.Statement.Program.Volumes.Count > 0 ? "its volume is on that node"
         : intent.BindingMountsOf(service) is [var mount, ..] ? $"its data in {mount.Source} is on that node"
         : service.Statement.Program.Beside is { } main ? $"it runs beside {main}"
+        : service.Statement.Program.StartAttempts > 1 ? "a move would give it more attempts than its 'restart' line allows"
         : service.Statement.On is not null ? "its statement runs one instance on each node"
         : null;
 

@@ -5,6 +5,7 @@ using Crux.Khan.Model;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Envoys;
+using Crux.Scheduling.Healing;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Jobs;
 using Crux.Scheduling.Moves;
@@ -102,7 +103,7 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
     private static HashSet<string> ListMovable(ServiceFacts facts) => facts.Service.IsJob || Healer.FindTie(facts.Service, facts.Intent) is not null
         ? []
         : [.. facts.Instances
-            .Where(it => it.State == InstanceStates.Backoff && facts.IsNew(it))
+            .Where(it => it.State == InstanceStates.Backoff && facts.IsNew(it) && CrashWatch.FindTie(it) is null)
             .Where(it => !facts.Health.Crashing.Contains(it.Assignment.Id) || !facts.Plan.Slots.Contains(it.Slot))
             .Select(it => it.Assignment.Id)];
 

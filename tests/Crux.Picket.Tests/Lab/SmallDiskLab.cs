@@ -2,14 +2,14 @@ using Crux.Pastiche.Tests;
 
 namespace Crux.Picket.Tests.Lab;
 
-/// <summary>One node whose launcher's folder is a disk of 8 MiB.</summary>
-internal sealed class SmallDiskLab(PicketLab lab) : IAsyncDisposable
+/// <summary>One node whose launcher's folder is a small disk.</summary>
+internal sealed class SmallDiskLab(PicketLab lab, string size) : IAsyncDisposable
 {
     public PicketLab Lab => lab;
 
-    public SmallDisk Disk { get; } = new(lab.LauncherFolder);
+    public SmallDisk Disk { get; } = new(lab.LauncherFolder, size);
 
-    public static async Task<SmallDiskLab> StartAsync() => new(await PicketLab.StartAsync());
+    public static async Task<SmallDiskLab> StartAsync(string size = "8m") => new(await PicketLab.StartAsync(), size);
 
     public async ValueTask DisposeAsync()
     {

@@ -73,15 +73,52 @@ public sealed class CrashTests
     [Theory]
     [InlineData("run web1 { volume data }", "its volume is on that node")]
     [InlineData("run web1 on name == \"n1\"", "its statement runs one instance on each node")]
+    [InlineData("run web1 { restart on-failure attempts 5 }", "a move would give it more attempts")]
     [InlineData("run web1 where name == \"n1\"", "no other node can take it")]
     public void What_is_tied_to_its_node_stays_and_says_why(string list, string reason)
     {
+        UpgradeLaunchers();
         _flock.Nodes[0].Crashes.Add("web1");
         _flock.Apply(list);
         _flock.Run(600);
 
         Assert.Equal(1, Starts);
         Assert.Contains($"web1.0 keeps crashing on n1. It stays there, because {reason}", Why);
+    }
+
+    [Fact]
+    public void A_container_that_has_written_files_stays_with_them_until_an_operator_replaces_it()
+    {
+        _flock.Apply("run web1");
+        _flock.RunUntil("done");
+        _flock.Nodes[0].WritesFiles.Add("web1");
+        _flock.Nodes[0].Crashes.Add("web1");
+        _flock.Run(600);
+
+        Assert.Equal(1, Starts);
+        Assert.Contains("It stays there, because its container has written files", Why);
+        Assert.False(Assert.Single(_flock.State.Instances).Movable);
+
+        _flock.Write(Intent.IntentKeys.Restarts + "web1", []);
+        _flock.Run(10);
+        Assert.Equal(2, Starts);
+    }
+
+    [Fact]
+    public void Only_the_successor_on_a_lost_node_starts_with_no_limit_on_its_attempts()
+    {
+        List<bool> wasUp = [];
+        UpgradeLaunchers();
+        _flock.Nodes.ForEach(node => node.Starting += spec => wasUp.Add(spec.WasUp));
+        _flock.Apply("run web1 { restart on-failure attempts 1 }");
+        _flock.RunUntil("done");
+        _flock.Write(Intent.IntentKeys.Restarts + "web1", []);
+        _flock.Run(10);
+
+        _flock.Nodes.Single(node => node.Running.Any()).PowerOff();
+        _flock.Run(600);
+
+        Assert.Equal([false, false, true], wasUp);
     }
 
     [Fact]
@@ -172,4 +209,6 @@ public sealed class CrashTests
         Assert.Equal([0, 1, 2], flock.Running("web1").Select(it => it.Status.Index).Order());
         Assert.Equal(pids, flock.Pids("web1").Intersect(pids));
     }
+
+    private void UpgradeLaunchers() => _flock.Nodes.ForEach(node => node.Attributes["launcher-0.4"] = "");
 }

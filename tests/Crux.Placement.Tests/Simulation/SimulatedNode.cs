@@ -71,6 +71,9 @@ internal sealed class SimulatedNode(int number)
     /// <summary>The services whose processes exit at once on this node, and those whose checks fail.</summary>
     public HashSet<string> Crashes { get; } = [];
 
+    /// <summary>The services whose containers write files outside their volumes.</summary>
+    public HashSet<string> WritesFiles { get; } = [];
+
     public HashSet<string> FailsChecks { get; } = [];
 
     /// <summary>The services whose checks are late, but never fail.</summary>
@@ -180,6 +183,7 @@ internal sealed class SimulatedNode(int number)
             var service = ServiceNames.ApiOf(spec.Instance);
             if (Crashes.Contains(service) || (program == "late" && HasRunFor(status.Pid, TimeSpan.FromSeconds(8), now)))
                 program = "crash";
+            status.HasOwnFiles = WritesFiles.Contains(service);
             status.LastExit = program == "crash" ? "exit code 3" : status.LastExit;
             (status.Phase, status.Pid) = status.Phase switch
             {
