@@ -19,6 +19,9 @@ public sealed record ComposeOptions(IReadOnlyList<string> Files)
     /// <summary>Absolute paths that replace <c>.env</c>.</summary>
     public IReadOnlyList<string> EnvFiles { get; init; } = [];
 
+    /// <summary>The storage that the project has in the flock; null if no flock was asked.</summary>
+    public StoredData? Stored { get; init; }
+
     /// <summary>Reads a variable of the command's environment.</summary>
     public Func<string, string?> Variable { get; init; } = _ => null;
 }

@@ -33,6 +33,15 @@ public sealed class ComposeProject
     /// <summary>The values of its variables that look like secrets.</summary>
     internal IReadOnlyCollection<string> SecretValues { get; }
 
+    /// <summary>See <see cref="ComposeOptions.Stored"/>.</summary>
+    internal StoredData? Stored { get; init; }
+
+    /// <summary>The services whose profiles are off.</summary>
+    internal IReadOnlyDictionary<string, Node> LeftOut { get; init; } = new Dictionary<string, Node>();
+
+    /// <summary>By service, an optional <c>env_file</c> that does not exist.</summary>
+    internal IReadOnlyDictionary<string, Node> MissingFiles { get; init; } = new Dictionary<string, Node>();
+
     /// <summary>Reads a project. Never throws for bad files.</summary>
     public static ComposeProject Load(ComposeOptions options, IProjectFiles files) => new ProjectLoader(options, files).Load();
 

@@ -6,8 +6,11 @@ namespace Crux.Compose;
 /// <param name="Arguments">What follows <c>build</c> for podman, buildah and docker; the last one is the context.</param>
 public sealed record ImageBuild(string Service, Place Place, string Tag, string Archive, IReadOnlyList<string> Arguments)
 {
-    /// <summary>The build arguments that look like secrets. The builder gets their values in its environment.</summary>
+    /// <summary>The build arguments that may be secrets. The builder gets their values in its environment.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The length of its service's chain of dependencies. Lower ones are built first.</summary>
+    public int Depth { get; init; }
 
     /// <summary>The text of <c>dockerfile_inline</c>, for the builder's standard input.</summary>
     public string? Dockerfile { get; init; }

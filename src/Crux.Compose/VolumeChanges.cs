@@ -7,22 +7,7 @@ namespace Crux.Compose;
 /// <summary>Finds the data that a changed list would leave behind. In Compose a volume belongs to its project, and in Crux to a service.</summary>
 public static class VolumeChanges
 {
-    /// <summary>For each such volume: the line of the new list, and a sentence.</summary>
-    public static IEnumerable<(int Line, string Text)> Find(KhanList applied, KhanList next)
-    {
-        var kept = next.Services.SelectMany(VolumesOf).Select(volume => volume.Id).ToHashSet();
-        var earlier = applied.Services.SelectMany(VolumesOf).ToList();
-        var known = earlier.Select(volume => volume.Id).ToHashSet();
-        foreach (var (service, id, path) in earlier.Where(volume => !kept.Contains(volume.Id)).DistinctBy(volume => volume.Id))
-        {
-            var heir = next.Services.FirstOrDefault(other => other.Name == service && path.Length > 0 && PathsOf(other.Program).Contains(path))
-                ?? next.Services.FirstOrDefault(other => VolumesOf(other).Any(it => it.Id.Name == id.Name && !known.Contains(it.Id)));
-            if (heir is not null)
-                yield return (heir.Line, $"Its data is in the volume {id.Owner}.0.{id.Name}, which it would no longer get.");
-        }
-    }
-
-    /// <summary>The same for data that no list names any more, as after <c>crux delete</c>.</summary>
+    /// <summary>For each volume that a renamed service would leave behind: the line of the new list, and a sentence.</summary>
     /// <param name="existing">The flock's volumes, such as <c>shop-db.0.data</c>.</param>
     /// <param name="others">The flock's other lists, whose names may start with this project's.</param>
     public static IEnumerable<(int Line, string Text)> FindUnused(string project, KhanList next, IReadOnlyList<string> existing, IEnumerable<KhanList> others)
@@ -40,23 +25,9 @@ public static class VolumeChanges
     public static IEnumerable<string> AnonymousPathsOf(Service service, string nameInProject) =>
         service.Program.AllVolumes.Where(volume => volume.Name == Names.OfVolume($"{nameInProject}:{volume.Path}")).Select(volume => volume.Path);
 
-    /// <summary>Those of an image's <c>VOLUME</c> paths at which the program has nothing that was chosen for it.</summary>
-    public static IEnumerable<string> FindUnkept(ProgramSettings program, IEnumerable<string> declared)
-    {
-        var chosen = PathsOf(program).Concat(program.Container.Tmpfs.Select(tmpfs => tmpfs.Path)).Where(path => path.Length > 0).ToList();
-        return declared.Where(path => !chosen.Exists(outer => $"{path}/".StartsWith($"{outer}/", StringComparison.Ordinal))).Select(MessageLog.Printable);
-    }
-
     private static IEnumerable<(string Service, (string Owner, string Name) Id, string Path)> VolumesOf(Service service) =>
         service.Program.AllVolumes.Select(volume => (service.Name, (service.Program.Beside ?? service.Name, volume.Name), volume.Path));
 
     private static IEnumerable<(int Line, string Id, string Name)> FirstVolumesOf(KhanList list) =>
         list.Services.SelectMany(service => VolumesOf(service).Select(it => (service.Line, $"{it.Id.Owner}.0.{it.Id.Name}", it.Id.Name)));
-
-    private static IEnumerable<string> PathsOf(ProgramSettings program) =>
-    [
-        .. program.AllVolumes.Select(volume => volume.Path),
-        .. program.Container.Mounts.Select(mount => mount.Target),
-        .. program.Folders.Select(folder => folder.Path),
-    ];
 }

@@ -47,6 +47,9 @@ internal static class IntentKeys
     /// <summary>Followed by an id like a volume's; the value is a <see cref="VolumeBinding"/> with a path.</summary>
     public const string Mounts = Prefix + "mounts/";
 
+    /// <summary>Followed by the name of a service that no list runs; the value is a <see cref="LastImage"/>.</summary>
+    public const string LastImages = Prefix + "last-images/";
+
     /// <summary>Followed by an api and an index, as in <c>db1.0</c>; the value is a <see cref="VolumeMove"/>.</summary>
     public const string Moves = Prefix + "moves/";
 

@@ -34,6 +34,7 @@ internal static class StatusRules
             Phase = phase,
             Pid = state.Pid,
             Ports = { state.Ports },
+            PortAddresses = { spec.Ports.Where(port => port.Address.Length > 0).ToDictionary(port => port.Name, port => port.Address) },
             Restarts = state.Restarts,
             Reason = reason,
             Suspect = phase == InstancePhase.Serving && check.IsSuspect,

@@ -8,7 +8,7 @@ internal static class PlacementFault
 {
     public static RpcException Refused(string message) => new(new Status(StatusCode.FailedPrecondition, message));
 
-    /// <summary>A refusal that <c>--allow-stop</c> would lift.</summary>
+    /// <summary>A refusal of what the change would do, for which <c>crux</c> exits with 1.</summary>
     public static RpcException WouldStop(string message) =>
         new(new Status(StatusCode.FailedPrecondition, message), new Metadata { { StopText.Trailer, "1" } });
 

@@ -22,7 +22,7 @@ public sealed partial class PlacementTests
         "Crux.Store.InfoWrite", "Crux.Store.Manifests.Manifest", "Crux.Store.Recovery.RestoreOrders",
         "Crux.Store.Wire.Backup", "Crux.Store.Wire.Item",
         "Crux.Pastiche.Checksum", "Crux.Pastiche.ReleasedFiles", "Crux.Pastiche.Archives.ArtifactTree",
-        "Crux.Picket.InstanceReflection", "Crux.Picket.VolumeId", "Crux.Picket.Kernel.KernelText", "Crux.Picket.Containers.NodeNeeds",
+        "Crux.Picket.SpecPaths", "Crux.Picket.InstanceReflection", "Crux.Picket.VolumeId", "Crux.Picket.Kernel.KernelText", "Crux.Picket.Containers.NodeNeeds",
     ];
 
     [GeneratedRegex(@"^using (?:static )?(?<name>Crux\.[\w.]+);", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]

@@ -48,7 +48,9 @@ public sealed class InputTests
         files.Write("compose.yaml", [.. encoding.Preamble, .. encoding.GetBytes(compose.ReplaceLineEndings(lineEnd))]);
         files.Write(".env", [.. encoding.Preamble, .. encoding.GetBytes(variables.ReplaceLineEndings(lineEnd))]);
 
-        Assert.Equal(Translate(Compose, (".env", Variables)).Has("env TEXT = \"a\\nb\"").Text, files.Translate().Text);
+        var translation = files.Translate();
+        Assert.Equal(Translate(Compose, (".env", Variables)).Has("image \"web:2\"").Text, translation.Text);
+        Assert.Equal("a\nb", Assert.Single(translation.Secrets).Value);
     }
 
     [Fact]

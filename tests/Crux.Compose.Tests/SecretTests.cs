@@ -60,6 +60,56 @@ public sealed class SecretTests
     public void Other_values_stay_readable(string name, string value) =>
         TranslateWeb($"environment: ['{name}={value}']").Has($"env {name} = \"{value}\"");
 
+    [Theory]
+    [InlineData("env_file: .env")]
+    [InlineData("environment: [STRIPE_SK]")]
+    [InlineData("environment: {URL: 'https://hooks.example/${STRIPE_SK}'}")]
+    [InlineData("command: sh -c 'exec pay $STRIPE_SK'")]
+    public void A_value_from_a_file_of_variables_is_a_secret_whatever_its_name(string keys)
+    {
+        var translation = TranslateWeb(keys, (".env", $"STRIPE_SK={Value}\n")).Has();
+
+        Assert.Contains(translation.Secrets, secret => secret.Value!.Contains(Value, StringComparison.Ordinal));
+        Assert.DoesNotContain(Value, translation.Text + string.Concat(translation.Messages));
+    }
+
+    [Fact]
+    public void So_is_one_from_the_shell_while_it_may_still_name_an_image()
+    {
+        var files = new MemoryFiles("services: {web: {image: 'a:${TAG}', environment: [LDAP_BINDPW, MODE=on]}, b: {build: {args: [LDAP_BINDPW]}}}");
+        var options = new ComposeOptions([$"{Folder}/compose.yaml"]) { Variable = name => name switch { "TAG" => "2", "LDAP_BINDPW" => Value, _ => null } };
+
+        var translation = Translation.Of(ComposeProject.Load(options, files), files);
+
+        translation.Has("image \"a:2\"", "env LDAP_BINDPW = \"${secret.LDAP_BINDPW}\"", "env MODE = \"on\"");
+        Assert.DoesNotContain(Value, translation.Text + string.Concat(translation.Messages));
+    }
+
+    [Fact]
+    public void Every_variable_of_a_service_can_be_a_secret()
+    {
+        var variables = string.Concat(Enumerable.Range(0, 256).Select(number => $"V{number}={number}\n"));
+
+        Assert.Equal(256, TranslateWeb("env_file: .env", (".env", variables)).Has().Secrets.Count);
+    }
+
+    [Theory]
+    [InlineData("environment: [PW]", "PW")]
+    [InlineData("environment: {A: '${PW}'}", "A")]
+    [InlineData("environment: {A: '${SK:-dev}'}", "A")]
+    [InlineData("environment: {A: '${SET}:${DB_PASSWORD:-dev}'}", "A")]
+    [InlineData("command: sh -c 'exec cache --pass $PW'", "COMPOSE_COMMAND")]
+    [InlineData("env_file: [{path: web.env, required: false}]", "any")]
+    [InlineData("environment: {A: '${USER:-app}:${SET}', B: '${EMPTY}', C: '${EMPTY:-x}'}", "")]
+    public void A_variable_that_is_not_set_is_found_with_the_secret_that_it_would_give(string keys, string secrets)
+    {
+        var files = new MemoryFiles($"services:\n  web:\n    image: a\n    {keys}\n", (".env", "SET=1\nEMPTY=\n"));
+
+        var missing = MissingVariable.FindAll(ComposeProject.Load(new([$"{Folder}/compose.yaml"]), files));
+
+        Assert.Equal(secrets, string.Join(' ', missing.Select(it => it.Key ?? "any").Distinct()));
+    }
+
     [Fact]
     public void Secrets_and_configs_become_files_and_a_missing_value_is_no_error()
     {

@@ -31,7 +31,7 @@ public sealed class StorageTests
     [Fact]
     public void The_choice_for_a_writable_bind_mount_is_always_told()
     {
-        TranslateWeb("volumes: [./data:/db]").Says(MessageKind.Note, "becomes a volume");
+        TranslateWeb("volumes: [./data:/db]").Says(MessageKind.Note, "is a volume on a node");
         TranslateWeb("volumes: [./data:/db]", ("data/table", "rows")).Says(MessageKind.Todo, "may be data").Says(MessageKind.Todo, "/etc/crux/consent");
         TranslateWeb("volumes: [./conf:/etc/app]", ("conf/a", "x")).Says(MessageKind.Note, "taken for configuration");
         TranslateWeb("volumes: [./site:/srv:ro]", ("site/a", new string('x', 300_000))).Says(MessageKind.Todo, "too large");
@@ -52,23 +52,6 @@ public sealed class StorageTests
     [Fact]
     public void Replicas_are_not_given_separate_copies_of_a_named_volume() =>
         Translate("services: {web: {image: a, scale: 2, volumes: ['data:/d']}}\nvolumes: {data: }").Says(MessageKind.Error, "not share one");
-
-    [Theory]
-    [InlineData("db: {image: b, volumes: ['data:/d']}", "")]
-    [InlineData("db: {image: b, volumes: ['data:/elsewhere']}", "")]
-    [InlineData("other: {image: b}", "")]
-    [InlineData("sql: {image: b, volumes: ['data:/d']}", "shop-db.0.data")]
-    [InlineData("db: {image: b, volumes: ['/srv/d:/d']}", "shop-db.0.data")]
-    [InlineData("db: {image: b, volumes: ['data:/d'], depends_on: [a]}, a: {image: b, volumes: ['data:/d']}", "shop-db.0.data")]
-    public void A_change_that_leaves_data_behind_is_found(string services, string volume)
-    {
-        var found = VolumeChanges.Find(ListOf("db: {image: a, volumes: ['data:/d']}"), ListOf(services)).ToList();
-
-        Assert.Equal(volume.Length == 0 ? 0 : 1, found.Count);
-        Assert.All(found, change => Assert.Contains(volume, change.Text));
-
-        static KhanList ListOf(string services) => KhanList.Read(Translate($"services: {{{services}}}\nvolumes: {{data: }}").Has().Text);
-    }
 
     [Theory]
     [InlineData("shop-db.0.data", "", true)]
@@ -97,17 +80,17 @@ public sealed class StorageTests
     }
 
     [Fact]
-    public void The_volume_of_an_image_changes_no_owner_and_binds_no_replica()
+    public void The_volume_of_an_image_changes_no_owner_and_each_replica_has_its_own()
     {
         WithImageVolume("services: {app: {image: a, volumes: ['up:/u']}, web: {image: a, volumes: ['up:/u']}}\nvolumes: {up: }")
             .Has("run shop-web beside shop-app", "volume web-var-db of shop-app at \"/var/db\" from image");
-        Assert.DoesNotContain("volume", WithImageVolume("services: {web: {image: a, scale: 2}}").Has().Text);
+        WithImageVolume("services: {web: {image: a, scale: 2}}").Has("run shop-web x2", "volume web-var-db at \"/var/db\" from image");
     }
 
     [Fact]
     public void A_shared_file_system_and_the_order_of_an_update_reach_the_list() =>
-        TranslateWeb("volumes: [{type: bind, source: /mnt/nfs, target: /up, x-crux: shared}]\ndeploy: {update_config: {order: stop-first}}")
-            .Has("mount \"/mnt/nfs\" at \"/up\" shared", "stop-first");
+        TranslateWeb("volumes: [{type: bind, source: /srv/nfs, target: /up, x-crux: shared}]\ndeploy: {update_config: {order: stop-first}}")
+            .Has("mount \"/srv/nfs\" at \"/up\" shared", "stop-first");
 
     [Fact]
     public void A_missing_colon_is_pointed_out() => TranslateWeb("volumes: [pgdata/data]").Says(MessageKind.Note, "no absolute path");

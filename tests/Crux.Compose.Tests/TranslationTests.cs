@@ -201,7 +201,8 @@ public sealed class TranslationTests
         var translation = TranslateWeb("build: {context: app, target: prod, args: [MODE=fast, NPM_TOKEN]}", (".env", "NPM_TOKEN=plum"));
         var build = Assert.Single(translation.Has("image \"./shop-web.image.tar\"").Builds);
 
-        Assert.Equal(["--tag=localhost/shop-web", "--build-arg=MODE=fast", "--build-arg=NPM_TOKEN", "--target=prod", $"{Folder}/app"], build.Arguments);
+        string[] options = ["--tag=localhost/shop-web", "--build-arg=MODE=fast", "--build-arg=NPM_TOKEN", "--target=prod", "--tag=web"];
+        Assert.Equal([.. options, $"{Folder}/app"], build.Arguments);
         Assert.Equal("plum", Assert.Single(build.Variables).Value);
     }
 }

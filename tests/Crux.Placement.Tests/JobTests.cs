@@ -40,6 +40,65 @@ public sealed class JobTests
     }
 
     [Fact]
+    public void A_migration_runs_again_on_a_volume_that_began_empty_and_its_dependants_wait()
+    {
+        const string List = """
+            run db1 {
+              exec "/db"
+              volume data
+            }
+            once job1 after db1 { exec "/quit" }
+            run web1 after job1
+            """;
+        _flock.Apply(List);
+        _flock.Run(30);
+        _flock.Write(IntentKeys.Lists + "shop", null);
+        _flock.Run(10);
+        _flock.Apply(List);
+        _flock.Run(30);
+        Assert.Equal(["apply"], Record.Runs.Select(run => run.Cause));
+
+        _flock.Write(IntentKeys.Lists + "shop", null);
+        _flock.Run(10);
+        _flock.Nodes.ForEach(node => node.Volumes.Clear());
+        _flock.Run(2);
+        _flock.Write(IntentKeys.Volumes + "db1.0.data", null);
+        _flock.Invariant = () => Assert.True(_flock.Pids("web1").Count == 0 || Record.Runs is [{ EndedUnixMs: > 0 }, _]);
+        _flock.Apply(List);
+        _flock.Run(60);
+
+        Assert.Equal(["new data", "apply"], Record.Runs.Select(run => run.Cause));
+        Assert.Equal(1, _flock.Serving("web1"));
+    }
+
+    [Fact]
+    public void A_further_volume_or_replica_is_no_reason_to_run_a_job_again()
+    {
+        _flock.Apply("run web1 { volume data }\nonce job1 after web1 { exec \"/quit\" }");
+        _flock.Run(30);
+
+        _flock.Apply("run web1 x2 {\nvolume data\nvolume logs\n}\nonce job1 after web1 { exec \"/quit\" }");
+        _flock.Run(60);
+
+        Assert.Equal(2, _flock.Serving("web1"));
+        Assert.Single(Record.Runs);
+    }
+
+    [Fact]
+    public void With_rerun_on_change_a_job_runs_again_when_its_deleted_list_returns()
+    {
+        const string List = "once job1 {\nexec \"/quit\"\nrerun on change\n}";
+        _flock.Apply(List);
+        _flock.Run(20);
+
+        _flock.Commit(ListChange.Delete(_flock.Proctor.Intent, "shop").ToTransaction(allowsStop: false, default).Writes);
+        _flock.Apply(List);
+        _flock.Run(20);
+
+        Assert.Equal((2, true), (Starts, Record.Succeeded));
+    }
+
+    [Fact]
     public void With_rerun_on_change_what_comes_after_a_job_waits_for_its_new_version()
     {
         ApplyWith("exec \"/quit\"", count: 1);

@@ -63,7 +63,7 @@ public sealed class SecretTests
         {
             var manifest = Manifest.Sign(flock.Key, SystemsFlock.FlockId, new() { App = app, Version = version, Secrets = { ["db"] = SecretCodec.ReferenceOf(secret) } });
             var revision = (await info.GetAsync(ManifestKeys.Current + app, Cancel))?.Revision ?? 0;
-            Assert.True((await system.Store.CommitAsync(new() { Document = ByteString.CopyFrom(manifest.Raw.Span), BaseRevision = revision, Secret = isStored ? null : secret }, Cancel)).Succeeded);
+            Assert.True((await system.Store.CommitAsync(new() { Document = ByteString.CopyFrom(manifest.Raw.Span), BaseRevision = revision, Secrets = { isStored ? [] : new[] { secret }.OfType<OpenSecret>() } }, Cancel)).Succeeded);
             return manifest;
         }
         async Task RefusedAsync(Manifest manifest, string name, string part) =>

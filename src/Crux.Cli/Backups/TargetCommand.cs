@@ -95,6 +95,8 @@ internal static class TargetCommand
             var schedule = new Schedule(parsed.GetValue(every)!, parsed.GetValue(zone)!);
             if (schedule.FindProblem() is { } problem)
                 throw new Failure(ExitCode.Usage, $"--every is not valid. {problem} Write one such as \"{DefaultSchedule}\".");
+            if (schedule.FindDifferenceFromCron() is { } difference)
+                throw new Failure(ExitCode.Usage, difference);
             if (!TimeZoneInfo.TryFindSystemTimeZoneById(schedule.Zone, out _))
                 throw new Failure(ExitCode.Usage, "This machine has no such time zone. Write one such as Europe/Berlin, or install tzdata.");
             if (parsed.GetValue(keep) is < 1 or > MaxKeep)

@@ -24,7 +24,7 @@ internal sealed class ImageBuilder(CommandRun run, Translation translation, stri
                 new Message(MessageKind.Note, build.Place, build.Service, "build", $"This machine has no builder, so {build.Archive} is used as it is.")));
             return archives;
         }
-        foreach (var build in translation.Builds)
+        foreach (var build in translation.Builds.OrderBy(build => build.Depth))
         {
             var archive = archives[build.Archive] = Path.Join((_folder ??= Directory.CreateTempSubdirectory("crux-build-")).FullName, build.Archive);
             var isBuildah = Path.GetFileName(builder) == "buildah";

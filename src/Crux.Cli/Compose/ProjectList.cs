@@ -1,5 +1,7 @@
 using Crux.Cli.Placement;
 using Crux.Compose;
+using Crux.Intent;
+using Crux.Intent.Snapshots;
 using Crux.Khan;
 
 namespace Crux.Cli.Compose;
@@ -8,7 +10,6 @@ namespace Crux.Cli.Compose;
 internal sealed class ProjectList
 {
     private readonly IProjectFiles _files;
-    private readonly Dictionary<string, List<string>> _declared = [];
     private readonly Dictionary<string, List<string>> _imageVolumes = [];
     private readonly CommandRun _run;
     private readonly ComposeOptions _options;
@@ -19,13 +20,17 @@ internal sealed class ProjectList
         _run = run;
         _files = FilesOf(run);
         _options = options;
-        Translation = Translation.Of(ComposeProject.Load(options, _files), _files);
+        var project = ComposeProject.Load(options, _files);
+        MissingVariables = MissingVariable.FindAll(project);
+        Translation = Translation.Of(project, _files);
         ProjectReport.Demand(run, Translation);
         File = FileOf(Translation);
         File.Demand(run, File.Errors);
     }
 
     public Translation Translation { get; private set; }
+
+    public IReadOnlyList<MissingVariable> MissingVariables { get; }
 
     public ListFile File { get; private set; }
 
@@ -38,28 +43,28 @@ internal sealed class ProjectList
         return Translation.ListNameOf(project);
     }
 
-    /// <summary>Once its images are resolved: adds the volumes that they declare, and warns of those that it can't add.</summary>
-    public void KeepImageVolumes(KhanList? applied)
+    /// <summary>Once its images are resolved: adds the volumes that they declare.</summary>
+    public void KeepImageVolumes(ListBody resolved, KhanList? applied)
     {
+        var declared = resolved.Artifacts.ToDictionary(it => InstanceName.Parse(it.Instance).Api, it => it.Volumes);
+        var maySwitch = ChangeFlags.Of(_run).Contains(Objection.SwitchVolumes);
         foreach (var service in File.List.Services.Where(service => !service.Program.IsJob))
         {
-            var declared = _declared.GetValueOrDefault(service.Name, []).Select(path => path.TrimEnd('/'));
-            // A digest that is applied already is not read again, so its volumes are known only from that list.
-            if (service.Program.Image?.Contains('@', StringComparison.Ordinal) is true && applied?.Services.FirstOrDefault(it => it.Name == service.Name) is { } earlier)
-                declared = declared.Concat(VolumeChanges.AnonymousPathsOf(earlier, Translation.Origins[service.Line - 1].Service));
-            if (VolumeChanges.FindUnkept(service.Program, declared.Distinct()).ToList() is [_, ..] paths)
-                _imageVolumes[service.Name] = paths;
+            var paths = declared[service.Name].ToList();
+            // What a service has, it keeps, even if its new image declares less.
+            if (applied?.Services.FirstOrDefault(it => it.Name == service.Name) is { } earlier
+                && !(maySwitch && earlier.Program.Image != service.Program.Image))
+            {
+                paths.AddRange(VolumeChanges.AnonymousPathsOf(earlier, Translation.Origins[service.Line - 1].Service));
+            }
+            if (service.Program.FindUncovered(paths.Distinct()).ToList() is [_, ..] uncovered)
+                _imageVolumes[service.Name] = uncovered;
         }
         if (_imageVolumes.Count == 0)
             return;
         Translation = Translation.Of(ComposeProject.Load(_options, _files), _files, imageVolumes: _imageVolumes);
         ProjectReport.Demand(_run, Translation);
         File = FileOf(Translation);
-        foreach (var service in File.List.Services)
-        {
-            foreach (var path in VolumeChanges.FindUnkept(service.Program, _imageVolumes.GetValueOrDefault(service.Name, [])))
-                _run.Warn($"The image of {service.Name} keeps data in {path}, which is discarded at each start. To keep it, add that path to 'volumes'.");
-        }
     }
 
     /// <summary>The text with placeholders for these secrets, because proctor previews no list that reads a secret which is not set.</summary>
@@ -78,6 +83,5 @@ internal sealed class ProjectList
     private ListFile FileOf(Translation translation) => new(_options.Files[0], translation.Name, translation.Text)
     {
         Refuse = errors => ProjectReport.Demand(_run, translation, "list", errors.Select(error => (error.Line, $"{error.Message} {error.Suggestion}"))),
-        CheckImageVolumes = (service, paths) => _declared[service.Name] = [.. paths],
     };
 }

@@ -1,13 +1,14 @@
 using System.Collections.Concurrent;
-using System.Text.Json.Nodes;
 using Crux.Cli.Files;
 using Crux.Cli.Placement;
 using Crux.Intent;
 using Crux.Intent.Lists;
+using Crux.Intent.Snapshots;
 using Crux.Khan;
 using Crux.Khan.Model;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
+using Crux.Placement;
 
 namespace Crux.Cli.Images;
 
@@ -18,6 +19,7 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
     private readonly Dictionary<(string Image, string? Arch), ListArtifact> _resolved = [];
     private readonly ConcurrentDictionary<(string Image, string? Arch), Task<byte[]>> _configs = [];
     private List<ListArtifact>? _applied;
+    private ListState? _appliedList;
 
     /// <summary>Asks the registries about several tags at once. <see cref="ResolveAsync"/> reports what fails.</summary>
     public async Task LookUpAsync(IEnumerable<Service> services, CancellationToken cancellationToken)
@@ -33,13 +35,6 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
         });
     }
 
-    /// <summary>The paths that a resolved image declares with <c>VOLUME</c>; none for a digest that the applied list has already.</summary>
-    public IEnumerable<string> DeclaredVolumesOf(Service service) =>
-        _configs.GetValueOrDefault(KeyOf(service)) is { IsCompletedSuccessfully: true } config
-        && JsonNode.Parse(config.Result)?["config"] is JsonObject run && run["Volumes"] is JsonObject volumes
-            ? volumes.Select(volume => volume.Key)
-            : [];
-
     public async Task<ListArtifact> ResolveAsync(Service service, CancellationToken cancellationToken)
     {
         _applied ??= await ReadAppliedAsync(cancellationToken);
@@ -47,7 +42,7 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
         try
         {
             if (!_resolved.ContainsKey(key))
-                _resolved[key] = await FetchAsync(key.Image, key.Arch, cancellationToken);
+                _resolved[key] = await FindKeptAsync(key, cancellationToken) ?? await FetchAsync(key.Image, key.Arch, cancellationToken);
         }
         catch (Exception problem) when (LocalImage.IsFault(problem))
         {
@@ -60,6 +55,38 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
 
     private static (string Image, string? Arch) KeyOf(Service service) =>
         (service.Program.Image!, service.Where.OfType<NodeSet.Comparison>().FirstOrDefault(it => it is { Key: "arch", Operator: "==", ManifestKey: null })?.Values[0]);
+
+    // A tag that has moved must not upgrade a database in an apply that was meant for another service.
+    // Other services of the same tag keep it too, so that a worker and its application stay one version.
+    private async Task<ListArtifact?> FindKeptAsync((string Image, string? Arch) key, CancellationToken cancellationToken)
+    {
+        if (_appliedList is null || !_configs.TryGetValue(key, out var lookup) || ChangeFlags.Of(client.Run).Contains(Objection.Pull))
+            return null;
+        var names = file.List.Services.Where(it => it.Program.Image is { Length: > 0 } && KeyOf(it) == key).Select(it => it.Name).ToHashSet();
+        var holder = KhanList.Read(_appliedList.Source).Services.FirstOrDefault(it => names.Contains(it.Name) && HasData(it) && KeyOf(it) == key);
+        if (holder is null || !lookup.IsCompletedSuccessfully)
+            return null;
+        var newest = LocalImage.Describe(await lookup, key.Arch).Record.Checksum;
+        if (_applied!.Find(it => it.Instance == InstanceOf(holder)) is not { } held || held.Checksum == newest)
+            return null;
+
+        var advice = $"To upgrade it, add {Objection.Pull}.";
+        try
+        {
+            // This key is about to sign what the node says is applied.
+            await AppliedBody.ReadAsync(client, _appliedList, keyPath, cancellationToken);
+        }
+        catch (Failure problem) when (_appliedList.Problem.Length > 0)
+        {
+            throw new Failure(problem.ExitCode, $"{key.Image} has a newer image, and the one of {holder.Name} can't be kept, because "
+                + $"{_appliedList.Problem}; nothing was changed. Name the version that should run. {advice}");
+        }
+        client.Run.Warn($"{key.Image} has a newer image. {holder.Name} has storage, so it keeps the one that it runs. {advice}");
+        return held;
+
+        static bool HasData(Service service) => service.Program.Image is { Length: > 0 }
+            && (service.Program.AllVolumes.Any() || service.Program.Container.Mounts.Any(mount => !mount.IsReadOnly));
+    }
 
     private async Task<ListArtifact> FetchAsync(string name, string? arch, CancellationToken cancellationToken)
     {
@@ -82,7 +109,6 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
         }
         using var image = new LocalImage();
         await image.LoadAsync(source, arch, progress, cancellationToken);
-        _configs.TryAdd((name, arch), Task.FromResult(image.Config));
         if (keyPath is not null)
             await image.SendAsync(client.Run, client.Node, progress, cancellationToken);
         return ListFormat.ArtifactOf(image.Record);
@@ -93,6 +119,7 @@ internal sealed class ListImages(PlacementClient client, ListFile file, string? 
     {
         if (await client.GetListsAsync(file.Name, cancellationToken) is not [var list] || !SignedDocument.TryRead(list.Document.Memory, out var document))
             return [];
+        _appliedList = list;
         var (body, flock) = (ListBody.Parser.ParseFrom(document.Body.Span), (await client.Node.GetAuthorityAsync(cancellationToken)).Reply);
         using var key = keyPath is null ? null : OperatorOrders.Read(keyPath);
         if (key is null || (document.SignerKey.Span.SequenceEqual(key.PublicKey) && document.FindProblem(ListFormat.Kind, $"{flock.Bloc}/{flock.Flock}", _ => OperatorRole.Operate) is null))

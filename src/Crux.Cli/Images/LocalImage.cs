@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text.Json.Nodes;
 using Crux.Cli.Files;
 using Crux.Intent.Lists;
 using Crux.Intent.Muster;
@@ -33,9 +34,16 @@ internal sealed class LocalImage : IDisposable
     {
         using var stream = new MemoryStream(json);
         var config = ImageConfig.Read(stream);
-        return arch is null || ImageConfig.ArchOf(arch) == config.Arch
-            ? (new MusterRecord { Checksum = Checksum.FromHash(SHA256.HashData(json)).ToString(), Exec = ListFormat.ImageExec, Arch = config.Arch }, config)
-            : throw new InvalidDataException($"It is built for {config.Arch}, not for {arch}.");
+        if (arch is not null && ImageConfig.ArchOf(arch) != config.Arch)
+            throw new InvalidDataException($"It is built for {config.Arch}, not for {arch}.");
+        var record = new MusterRecord
+        {
+            Checksum = Checksum.FromHash(SHA256.HashData(json)).ToString(),
+            Exec = ListFormat.ImageExec,
+            Arch = config.Arch,
+            Volumes = { VolumesOf(json) },
+        };
+        return (record, config);
     }
 
     public async Task LoadAsync(string source, string? arch, ProgressLine progress, CancellationToken cancellationToken)
@@ -80,4 +88,12 @@ internal sealed class LocalImage : IDisposable
         _files.ForEach(file => file.Dispose());
         _temporary.Delete(recursive: true);
     }
+
+    // Only those that a line of a list can name.
+    private static IEnumerable<string> VolumesOf(byte[] json) =>
+        JsonNode.Parse(json)?["config"] is JsonObject run && run["Volumes"] is JsonObject volumes
+            ? volumes.Select(volume => volume.Key.TrimEnd('/'))
+                .Where(path => path is ['/', _, ..] && !path.Contains('$', StringComparison.Ordinal) && !path.Any(char.IsControl))
+                .Order(StringComparer.Ordinal)
+            : [];
 }

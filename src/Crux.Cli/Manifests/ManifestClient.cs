@@ -51,7 +51,7 @@ internal sealed class ManifestClient(CommandRun run, NodeConnection node, string
     /// <summary>Edits a copy of the current manifest, or of <paramref name="source"/>, stores it as the next version, and answers.</summary>
     /// <param name="isForced">Withdraw the permission also of a service that still reads the secrets.</param>
     public async Task<int> ChangeAsync(
-        Action<ManifestBody> edit, OpenSecret? secret = null, Manifest? source = null, bool isDryRun = false, bool isForced = false)
+        Action<ManifestBody> edit, IReadOnlyList<OpenSecret>? secrets = null, Manifest? source = null, bool isDryRun = false, bool isForced = false)
     {
         using var key = OperatorOrders.Read(keyPath!);
         var scrutiny = await node.GetScrutinyAsync(keyPath!, cancellationToken);
@@ -80,14 +80,14 @@ internal sealed class ManifestClient(CommandRun run, NodeConnection node, string
             var changes = ManifestDiff.Between(current, next);
             var guard = new StopGuard(run, node);
             // A secret can't change where a service runs.
-            if (changes.Count > 0 && secret is null)
+            if (changes.Count > 0 && secrets is null)
             {
                 var query = new StopQuery { Manifest = ByteString.CopyFrom(next.Raw.Span) };
                 await (isDryRun ? guard.WarnAsync(query, cancellationToken) : guard.CheckAsync(query, cancellationToken));
             }
             if (isDryRun || (changes.Count == 0 && (current is null || ProblemOf(current) is null)))
                 return Answer(new(app, current?.Version ?? 0, false, changes), current is null);
-            var change = new ManifestChange { Document = ByteString.CopyFrom(next.Raw.Span), BaseRevision = revision, Secret = secret, Force = isForced };
+            var change = new ManifestChange { Document = ByteString.CopyFrom(next.Raw.Span), BaseRevision = revision, Secrets = { secrets ?? [] }, Force = isForced };
             if ((await Admin.CommitAsync(change, Call)).Succeeded)
             {
                 await guard.ConfirmAsync(cancellationToken);

@@ -148,7 +148,7 @@ internal static class SecretCommands
                 body.Unset(key);
                 body.Secrets[key] = SecretCodec.ReferenceOf(secret);
             },
-            secret);
+            [secret]);
         if (wasPlain)
             client.Run.Warn($"'{key}' was a plain value, which stays readable in the history and in backups. Use a new value for the secret.");
         return code;

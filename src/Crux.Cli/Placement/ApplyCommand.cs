@@ -26,8 +26,9 @@ internal static class ApplyCommand
             ],
         };
         var project = new ProjectOptions(command, "FILE", "A list, whose name is the file's without the extension; or a Compose file");
-        command.Add(ProjectCommands.SwitchVolumes);
-        command.Add(ProjectCommands.RemoveOrphans);
+        command.Add(ChangeFlags.SwitchVolumes);
+        command.Add(ChangeFlags.RemoveOrphans);
+        command.Add(ChangeFlags.Pull);
         waiting.AddTo(command);
         OperatorOrders.NeedKey(command, options);
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
@@ -45,7 +46,7 @@ internal static class ApplyCommand
         return command;
     }
 
-    /// <param name="prepare">Runs once the list is resolved, before it is sent. It replaces the warnings about volumes.</param>
+    /// <param name="prepare">Runs once the list is resolved, before it is sent.</param>
     public static async Task<int> ApplyAsync(
         PlacementClient client, ListFile file, string keyPath, Waiting waiting, bool waits, CancellationToken cancellationToken,
         Func<ListBody, Task>? prepare = null)
@@ -53,7 +54,7 @@ internal static class ApplyCommand
         using var key = OperatorOrders.Read(keyPath);
         var body = await file.ResolveAsync(client, keyPath, cancellationToken);
         var revision = await ListConditions.DemandAsync(client, file.Name, body, cancellationToken);
-        await (prepare?.Invoke(body) ?? VolumeWarnings.GiveAsync(client, file, cancellationToken));
+        await (prepare?.Invoke(body) ?? Task.CompletedTask);
         var reply = await SendAsync(client, key, body, revision, cancellationToken);
         var (watched, rollouts) = (new StateRequest { List = file.Name }, new RolloutWait(isRevertWanted: false));
         if (!waits)
@@ -79,6 +80,7 @@ internal static class ApplyCommand
             Document = ByteString.CopyFrom(document),
             Table = ServiceTables.Sign(key, flockId, document),
             AllowStop = client.Run.AllowsStop,
+            Flags = { ChangeFlags.Of(client.Run) },
         };
         if (revision is not null)
             request.IfRevision = revision.Value;

@@ -22,9 +22,6 @@ internal sealed record ListFile(string Path, string Name, string Text)
     /// <summary>For a translated list: shows errors at their place in its source, and ends the command.</summary>
     public Action<IReadOnlyList<KhanError>>? Refuse { get; init; }
 
-    /// <summary>Gets each container with the paths that its image declares as volumes.</summary>
-    public Action<Khan.Model.Service, IEnumerable<string>>? CheckImageVolumes { get; init; }
-
     /// <summary>Images that have just been built: where each is, by the path that the list names.</summary>
     public IReadOnlyDictionary<string, string>? Archives { get; init; }
 
@@ -117,10 +114,7 @@ internal sealed record ListFile(string Path, string Name, string Text)
         var containers = List.Services.Where(service => service.Program.Image is { Length: > 0 }).ToList();
         await images.LookUpAsync(containers, cancellationToken);
         foreach (var service in containers)
-        {
             body.Artifacts.Add(await images.ResolveAsync(service, cancellationToken));
-            CheckImageVolumes?.Invoke(service, images.DeclaredVolumesOf(service));
-        }
         Demand(client.Run, await ConfinedServices.MarkAsync(client, body, List, cancellationToken));
         return body.CalculateSize() <= MaxBodyBytes
             ? body

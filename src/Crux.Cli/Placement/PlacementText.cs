@@ -64,7 +64,7 @@ internal static class PlacementText
         {
             var status = instance.Status;
             var tone = instance.State switch { InstanceStates.Serving => Tone.Good, InstanceStates.Backoff or InstanceStates.Failed => Tone.Bad, InstanceStates.Stopped => Tone.Faint, _ => Tone.Warn };
-            var ports = status.Ports.OrderBy(port => port.Key, StringComparer.Ordinal).Select(port => $"{port.Key}={instance.Address}:{port.Value}").DefaultIfEmpty("-");
+            var ports = InstanceJson.EndpointsOf(instance).Select(port => $"{port.Key}={port.Value}").DefaultIfEmpty("-");
             table.Add(
                 new Cell(Label(instance), Tone.Strong), status.Instance, instance.Node, new Cell(instance.State, tone), status.Pid == 0 ? "-" : $"{status.Pid}", string.Join(',', ports), $"{status.Restarts}", Note(instance));
         }

@@ -5,4 +5,9 @@ namespace Crux.Cli.Placement;
 [AnswerOf("plan", "whatif lose")]
 [AnswerOf("scale", When = "with --dry-run")]
 internal sealed record PlanJson(
-    List<string> LostNodes, List<ServiceChangeJson> Services, Hordes.VerdictJson? Admission, bool NeedsAllowStop, string? PlanId);
+    List<string> LostNodes,
+    List<ServiceChangeJson> Services,
+    Hordes.VerdictJson? Admission,
+    bool NeedsAllowStop,
+    List<ObjectionJson> Objections,
+    string? PlanId);

@@ -17,6 +17,7 @@ internal static class PreviewCommands
             Traits.InHorde | Traits.OnlyReads)
         { Examples = [("crux plan shop.khan", "exit code 1 if an instance would have no node")] };
         var project = new Compose.ProjectOptions(command, "FILE", "A list, or a Compose file");
+        command.Add(ChangeFlags.Pull);
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
         {
             if (project.NamesProject(client.Run))
@@ -26,7 +27,6 @@ internal static class PreviewCommands
             }
             var file = await ListFile.ReadAsync(client, project.PathIn(client.Run), keyPath: null, stop);
             var list = await file.ResolveAsync(client, keyPath: null, stop);
-            await VolumeWarnings.GiveAsync(client, file, stop);
             // Before the preview, so that a change between the two makes the id stale, and not the plan.
             var planId = client.Run.IsJson ? ListConditions.PlanIdOf(list, (await client.GetListsAsync(file.Name, stop)).FirstOrDefault()) : null;
             return Show(client, await client.Calls.PreviewAsync(new() { List = list }, client.Options(stop)), planId);
@@ -62,9 +62,15 @@ internal static class PreviewCommands
 
     public static int Show(PlacementClient client, PreviewReply reply, string? planId)
     {
+        var objections = ChangeFlags.FindStanding(client.Run, reply);
         client.Run.Answer(
             () => new PlanJson(
-                [.. reply.LostNodes], [.. reply.Services.Select(ServiceChangeJson.Of)], VerdictJson.Of(reply.Admission), reply.Stops.Count > 0, planId),
+                [.. reply.LostNodes],
+                [.. reply.Services.Select(ServiceChangeJson.Of)],
+                VerdictJson.Of(reply.Admission),
+                reply.Stops.Count > 0,
+                objections.ConvertAll(ObjectionJson.Of),
+                planId),
             terminal => Write(terminal, reply));
         foreach (var warning in reply.Warnings)
             client.Run.Warn(warning);
@@ -72,8 +78,11 @@ internal static class PreviewCommands
             client.Run.Warn(PlacementText.Shortfall(service.Name, service.Wanted, service.Unplaced, service.Rules));
         if (reply.Stops.Count > 0)
             client.Run.Warn($"'crux apply' needs --allow-stop, because this stops {StopText.Describe(reply.Stops)}");
+        foreach (var objection in objections)
+            client.Run.Warn($"'crux apply' would refuse this. {objection.Text}");
         var isDenied = VerdictJson.Of(reply.Admission) is { Admitted: false };
-        return reply.Stops.Count > 0 || reply.Services.Any(service => service.Unplaced > 0) || isDenied ? ExitCode.No : ExitCode.Ok;
+        var isRefused = reply.Stops.Count > 0 || objections.Count > 0 || isDenied;
+        return isRefused || reply.Services.Any(service => service.Unplaced > 0) ? ExitCode.No : ExitCode.Ok;
     }
 
     public static void Write(Terminal terminal, PreviewReply reply)

@@ -22,7 +22,7 @@ internal static class ScaleCommand
             Traits.InHorde | Traits.ChangesNamed, checkWith: "crux lists")
         {
             Arguments = { name, count },
-            Options = { dryRun, options.AllowStop, ListConditions.Plan },
+            Options = { dryRun, options.AllowStop, ChangeFlags.SwitchVolumes, ListConditions.Plan },
             Examples = [("crux scale web1 5 --wait", "running instances stay as they are"), ("crux scale web1 0", "stop it for now")],
         };
         waiting.AddTo(command);
@@ -36,8 +36,6 @@ internal static class ScaleCommand
             var list = await FindListAsync(client, service, stop);
             var body = await AppliedBody.ReadAsync(client, list, keyPath, stop);
             body.Source = Rewrite(body.Source, service, wanted);
-            if (wanted > 1)
-                await DemandNoSplitAsync(client, list, service, stop);
             await KeepVersionsAsync(client, body, list, keyPath, stop);
             var revision = ListConditions.Demand(run, list.Name, body, list);
             var preview = await client.Calls.PreviewAsync(new() { List = body }, client.Options(stop));
@@ -92,19 +90,6 @@ internal static class ScaleCommand
         throw new Failure(ExitCode.No, $"No list runs '{service}'.{guess} 'crux lists' shows what the lists run.");
 
         static IEnumerable<string> ServicesOf(ListState list) => list.Instances.Select(instance => InstanceName.Parse(instance).Api);
-    }
-
-    // A second instance of a database would serve an empty volume under the same name, and take a part of the writes.
-    private static async Task DemandNoSplitAsync(PlacementClient client, ListState list, string service, CancellationToken cancellationToken)
-    {
-        var statements = KhanList.Read(list.Source).Services.Where(it => it.Name == service || it.Program.Beside == service).ToList();
-        if (!statements.Exists(it => it.Program.AllVolumes.Any()) || Find(list.Source, service) is { Count: Count.Number { Value: > 1 } })
-            return;
-        var state = await client.GetStateAsync(new StateRequest { IncludeVolumes = true, OnlySummary = true, Service = "-" }, cancellationToken);
-        if (state.Volumes.Any(volume => volume.Id.Split('.') is [var owner, not "0", _] && owner == service))
-            return;
-        throw new Failure(ExitCode.No, $"{service} has a volume, and each further instance would serve an empty one of its own under the same name; "
-            + $"nothing was changed. If that is meant, change the count in the list '{list.Name}', and apply it.");
     }
 
     // A new list ends the updates of the old one, so it has to name the versions that they brought.

@@ -8,6 +8,10 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
 {
     private string? _secret;
     private bool _isMissing;
+    private bool _isFromOutside;
+
+    /// <summary>The first variable that is not set and has no default or a secret's name, and the first other one.</summary>
+    private string? _unset, _defaulted;
 
     /// <summary>A copy of a tree with all its values filled in. Keys stay as they are.</summary>
     public static Node FillAll(Node node, Func<string, Node?> find, MessageLog log, Budget budget)
@@ -26,7 +30,16 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
     {
         var text = Expand(source.Text!, depth: 0);
         var mayStartWithSecret = _secret is not null && source.Text!.Split('=', 2)[0].Contains('$', StringComparison.Ordinal);
-        return source with { Text = text, Secret = _secret, MayStartWithSecret = mayStartWithSecret, IsMissing = _isMissing };
+        return source with
+        {
+            Text = text,
+            Secret = _secret,
+            MayStartWithSecret = mayStartWithSecret,
+            IsMissing = _isMissing,
+            IsFromOutside = _isFromOutside,
+            // If another variable is set, the files of variables are there, and a default is meant.
+            UnsetVariable = _unset ?? (_isFromOutside ? null : _defaulted),
+        };
     }
 
     private static int NameLength(ReadOnlySpan<char> text)
@@ -90,6 +103,10 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
         if (name.Length == 0 || (needsText ? rest[1..] : rest) is not [('-' or '+' or '?') and var sign, .. var argument])
             throw Malformed();
         var value = find(name) is { } found && !(needsText && found is { Text: "", IsMissing: false }) ? found : null;
+        if (sign == '-' && find(name) is null && SecretWords.IsSecretName(name))
+            _unset ??= name;
+        else if (sign == '-' && find(name) is null)
+            _defaulted ??= name;
         return (sign, value) switch
         {
             ('+', null) => "",
@@ -103,6 +120,8 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
     {
         if (find(name) is { } value)
             return Use(name, value);
+        _unset ??= name;
+
         // In the value of a secret, what follows a $ may be the rest of the password.
         var shown = source.Secret is null ? $"The variable {name}" : $"A variable in the value of {source.Secret}";
         log.Add(MessageKind.Note, source.Place, "", "unset variable", $"{shown} is not set, so it is empty. Set it, or write $$ for a literal $.");
@@ -114,6 +133,7 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
         budget.Spend(source.Place, 0, value.Text!.Length);
         _secret ??= value.Secret is not null || SecretWords.IsSecret(name, value.Text) ? name : null;
         _isMissing |= value.IsMissing;
+        _isFromOutside |= value.IsFromOutside;
         return value.Text;
     }
 

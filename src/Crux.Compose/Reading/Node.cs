@@ -27,6 +27,12 @@ internal sealed record Node(Place Place)
     /// <summary>Whether that variable is required and has no value, so that the text is incomplete.</summary>
     public bool IsMissing { get; init; }
 
+    /// <summary>Whether a part of the text comes from the shell or from a file of variables. Whatever its name, it may be a secret.</summary>
+    public bool IsFromOutside { get; init; }
+
+    /// <summary>A variable that is not set, and that may have given the text a secret part before; null if there is none.</summary>
+    public string? UnsetVariable { get; init; }
+
     /// <summary>Whether a translator has dealt with it.</summary>
     public bool IsTaken { get; set; }
 
@@ -50,7 +56,8 @@ internal sealed record Node(Place Place)
     public Node List(IEnumerable<Node> items) => new(Place) { Items = [.. items], Tag = Tag };
 
     /// <summary>Text that was derived from this node's, and is as secret as that.</summary>
-    public Node With(string text) => new(Place) { Text = text, Secret = Secret, IsMissing = IsMissing };
+    public Node With(string text) =>
+        new(Place) { Text = text, Secret = Secret, IsMissing = IsMissing, IsFromOutside = IsFromOutside, UnsetVariable = UnsetVariable };
 
     /// <summary>The same as the indexer, and notes that the key is dealt with.</summary>
     public Node? Take(string key)

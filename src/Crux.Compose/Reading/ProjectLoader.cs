@@ -12,6 +12,7 @@ internal sealed class ProjectLoader
     private readonly Budget _budget = new();
     private readonly SourceFiles _sources;
     private readonly Place _start;
+    private readonly Dictionary<string, Node> _leftOut = [];
     private string _name = "";
 
     public ProjectLoader(ComposeOptions options, IProjectFiles files)
@@ -24,22 +25,32 @@ internal sealed class ProjectLoader
     public ComposeProject Load()
     {
         var root = new Node(_start).Map();
+        var missingFiles = new Dictionary<string, Node>();
         _log.Try("", () =>
         {
             var folder = Path.GetDirectoryName(_start.File)!;
-            var outer = new Scope(folder, name => _options.Variable(name) is { } text ? new Node(_start) { Text = text } : null, []);
+            var outer = new Scope(folder, FindInShell, []);
             var scope = WithVariables(outer, _options.EnvFiles, _start);
             var paths = FindPaths();
             _name = FindName(paths, scope);
             root = ReadProject(paths, _start, scope with { Find = name => name == NameVariable ? new Node(_start) { Text = _name } : scope.Find(name) });
             KeepEnabled(root, _options.Profiles.Count > 0 ? _options.Profiles : scope.Find("COMPOSE_PROFILES")?.Text!.Split(',') ?? []);
-            new Resolver(_sources, scope, _log).Resolve(root);
+            var resolver = new Resolver(_sources, scope, _log);
+            resolver.Resolve(root);
+            missingFiles = resolver.MissingFiles;
         });
-        return new(_name, _start.File, root, _log, _sources.SecretValues);
+        return new(_name, _start.File, root, _log, _sources.SecretValues)
+        {
+            Stored = _options.Stored,
+            LeftOut = _leftOut,
+            MissingFiles = missingFiles,
+        };
     }
 
     private static string Normal(string name) =>
         string.Concat(name.ToLowerInvariant().Where(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')).TrimStart('-', '_');
+
+    private Node? FindInShell(string name) => _options.Variable(name) is { } text ? new Node(_start) { Text = text, IsFromOutside = true } : null;
 
     private List<string> FindPaths()
     {
@@ -81,6 +92,7 @@ internal sealed class ProjectLoader
             if (profiles.Count == 0 || enabled.Any(profile => profile == "*" || profiles.Contains(profile.Trim())))
                 continue;
             root["services"]!.Fields!.Remove(name);
+            _leftOut[name] = service;
             _log.Add(MessageKind.Note, service.Place, name, "profiles", $"It is left out. To run it, add: --profile {profiles[0]}");
         }
     }

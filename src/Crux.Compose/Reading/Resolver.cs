@@ -3,13 +3,16 @@ namespace Crux.Compose.Reading;
 /// <summary>The last step of reading: adds <c>env_file</c> and <c>label_file</c>, and fills in what is inherited from the environment.</summary>
 internal sealed class Resolver(SourceFiles sources, Scope scope, MessageLog log)
 {
+    /// <summary>By service, an <c>env_file</c> that is optional and does not exist.</summary>
+    public Dictionary<string, Node> MissingFiles { get; } = [];
+
     public void Resolve(Node root)
     {
         Inherit(root);
         foreach (var (name, service) in root["services"]?.Fields?.Where(service => service.Value.Fields is not null) ?? [])
         {
-            log.Try(name, () => AddFiles(service, "env_file", "environment"));
-            log.Try(name, () => AddFiles(service, "label_file", "labels"));
+            log.Try(name, () => AddFiles(name, service, "env_file", "environment"));
+            log.Try(name, () => AddFiles(name, service, "label_file", "labels"));
         }
     }
 
@@ -37,10 +40,10 @@ internal sealed class Resolver(SourceFiles sources, Scope scope, MessageLog log)
     private void InheritValues(Node? variables)
     {
         foreach (var (name, value) in variables?.Fields?.Where(variable => variable.Value.IsNull).ToList() ?? [])
-            variables!.Fields![name] = ValueOf(name, value) ?? value;
+            variables!.Fields![name] = ValueOf(name, value) ?? value with { UnsetVariable = name };
     }
 
-    private void AddFiles(Node service, string key, string target)
+    private void AddFiles(string serviceName, Node service, string key, string target)
     {
         if (!service.Fields!.Remove(key, out var files))
             return;
@@ -51,6 +54,8 @@ internal sealed class Resolver(SourceFiles sources, Scope scope, MessageLog log)
             var path = (file["path"] ?? file).AsText(key);
             if (sources.Exists(path) || file["required"]?.AsFlag("required") is not false)
                 sources.ReadVariables(path, file.Place, name => scope.Find(name) ?? own?[name], values, isRaw: file["format"]?.Text == "raw");
+            else if (key == "env_file")
+                MissingFiles.TryAdd(serviceName, file["path"] ?? file);
         }
         foreach (var (name, value) in own?.Fields ?? [])
             values[name] = value;

@@ -20,7 +20,7 @@ internal sealed class SourceFiles(IProjectFiles files, MessageLog log, Budget bu
         var text = ReadText(path, at);
         var entries = isRaw ? RawEntries(text, path) : new EnvReader(text, path, name => outer(name) ?? values.GetValueOrDefault(name), log, budget).Read();
         foreach (var (key, value) in entries)
-            values[key] = value;
+            values[key] = value with { IsFromOutside = true };
         SecretValues.UnionWith(entries.Where(entry => entry.Value.Secret is not null).Select(entry => entry.Value.Text!));
     }
 

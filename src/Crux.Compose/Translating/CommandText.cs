@@ -17,15 +17,16 @@ internal static class CommandText
     {
         // Each word of a command that was one string counts as secret if any does.
         var texts = words.Select(word => word.AsText(key)).ToList();
-        var secret = words.Find(word => word.Secret is not null);
+        var isScript = texts is [var shell, .. var options, _] && IsShell(shell) && options.Count > 0 && options.TrueForAll(IsOption);
+        var secret = words.Find(word => word.Secret is not null) ?? words.Find(word => isScript && word.IsFromOutside);
         if (secret is null)
             return string.Join(' ', words.Select(word => KhanText.Quote(word.Text!)));
-        if (texts is not [var shell, .. var options, var script] || !IsShell(shell) || options.Count == 0 || !options.TrueForAll(IsOption))
+        if (!isScript)
         {
             throw new ComposeException(secret.Place, "secret in command", $"'{key}' has the value of {secret.Secret}, which looks like a secret, and Crux puts none "
                 + "on a command line. Pass it in 'environment' or 'secrets', or let a shell start the program: sh -c 'exec PROGRAM …'");
         }
-        statement.Add(secret, $"env {variable} = {statement.AddSecret(secret, variable, secret.IsMissing ? null : script)}", $"the script of '{key}' holds a secret");
+        statement.Add(secret, $"env {variable} = {statement.AddSecret(secret, variable, secret.IsMissing ? null : texts[^1])}", $"the script of '{key}' holds a secret");
         return string.Join(' ', words.SkipLast(1).Select(word => word.Text!).Append($"eval \"${variable}\"").Select(KhanText.Quote));
     }
 

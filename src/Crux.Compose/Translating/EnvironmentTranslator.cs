@@ -3,7 +3,7 @@ using Crux.Khan;
 
 namespace Crux.Compose.Translating;
 
-/// <summary>Translates <c>environment</c>. A value that looks like a secret becomes one, as a whole.</summary>
+/// <summary>Translates <c>environment</c>. A value becomes a secret, as a whole, if it comes from outside the Compose file or looks like one.</summary>
 internal static class EnvironmentTranslator
 {
     public static void Translate(Statement statement)
@@ -22,7 +22,7 @@ internal static class EnvironmentTranslator
         }
         if (text.Contains('\0', StringComparison.Ordinal))
             throw value.Wrong(name, "text without a NUL character");
-        var isSecret = value.Secret is not null || SecretWords.IsSecret(name, text);
+        var isSecret = value.Secret is not null || (value.IsFromOutside && text.Length > 0) || SecretWords.IsSecret(name, text);
         if (value.Written is { } written && written != text)
         {
             var reading = isSecret ? "a number" : text;

@@ -35,7 +35,7 @@ internal sealed class GrantTranslator(ComposeProject project, IProjectFiles file
             }
             var content = declared["content"] ?? (path is not null && files.Find(path) is not null ? declared.With(ReadSecret(path, declared)) : null);
             var text = content is { IsMissing: false } ? content.AsText("content") : null;
-            var isPlain = text == "" || (kind == "configs" && text is not null && content!.Secret is null && !_shipped.HoldsSecret("", text));
+            var isPlain = text == "" || (kind == "configs" && text is not null && content is { Secret: null, IsFromOutside: false } && !_shipped.HoldsSecret("", text));
             statement.Add(grant, $"file {KhanText.Quote(target)} = {(isPlain ? KhanText.Quote(text!) : statement.AddSecret(grant, name, text))}{access}");
         }
         catch (IOException problem)

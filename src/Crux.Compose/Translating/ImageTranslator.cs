@@ -12,12 +12,12 @@ internal static class ImageTranslator
         var service = statement.Service;
         var (image, build) = (service.Take("image"), service.Take("build"));
         statement.With("platform", platform => (statement.Main ?? statement).Conditions.Add($"arch == {KhanText.Quote(ArchOf(platform))}"));
-        if (build is not null && (image is null || service["pull_policy"]?.Text != "always"))
-            return [Build(statement, build, project)];
+        if (BuiltImages.IsBuilt(service))
+            return [Build(statement, build!, project)];
         service.TakeAll("build");
         if (image?.Text is null or "" or ['.' or '/', ..])
             throw new ComposeException((image ?? service).Place, "no image", "It needs an 'image' of a registry, or 'build'. Add one, and set its variables.");
-        statement.Add(image, $"image {image.AsString("image")}");
+        statement.Add(image, $"image {KhanText.Quote(FindSource(image, service, project))}");
         return [];
     }
 
@@ -29,6 +29,33 @@ internal static class ImageTranslator
         _ => null,
     };
 
+    private static string FindSource(Node image, Node service, ComposeProject project)
+    {
+        var name = image.AsPlain("image");
+        if (BuiltImages.FindBuilder(name, project.Name, project.Root["services"]!.Fields!) is { } builder)
+            return ArchiveOf(Names.OfService(project.Name, builder));
+
+        if (BuiltImages.FindBuilder(name, project.Name, project.LeftOut) is { } absent)
+            throw new ComposeException(image.Place, "image is built", $"'{absent}' builds {name}, and its profile is off. Turn that on, or add 'build' here.");
+        if (service["pull_policy"]?.Text is "never" or "build")
+        {
+            var advice = "Add 'build', or push it to a registry and remove 'pull_policy'.";
+            throw new ComposeException(image.Place, "local image", $"'pull_policy' forbids pulling {name}, and no service builds it. {advice}");
+        }
+        return name;
+    }
+
+    private static string ArchiveOf(string api) => $"./{api}.image.tar";
+
+    // Compose builds an image after those of its dependencies, so a Dockerfile may start from one of them.
+    private static int DepthOf(Statement statement)
+    {
+        var depth = 0;
+        for (var level = statement.After.ToHashSet(); level.Count > 0 && depth < Budget.MaxDepth; depth++)
+            level = [.. level.SelectMany(other => other.After)];
+        return depth;
+    }
+
     private static string ArchOf(Node platform) => platform.AsPlain("platform").Split('/').Select(FindArch).FirstOrDefault(arch => arch is not null)
         ?? throw platform.Wrong("platform", "linux/amd64 or linux/arm64");
 
@@ -36,9 +63,10 @@ internal static class ImageTranslator
     {
         var context = (build.Take("context") ?? throw build.Wrong("build", "a path, or a map with 'context'")).AsPlain("context");
         var tag = $"localhost/{statement.Api.ToLowerInvariant()}";
-        var archive = $"./{statement.Api}.image.tar";
+        var archive = ArchiveOf(statement.Api);
         var given = (build.TakeAll("args")?.AsMap("args") ?? []).Where(it => it.Value.Text is not null).ToList();
-        var variables = given.Where(it => it.Value.Secret is not null || SecretWords.IsSecret(it.Key, it.Value.Text!)).ToDictionary(it => it.Key, it => it.Value.Text!);
+        var variables = given.Where(it => it.Value.Secret is not null || it.Value.IsFromOutside || SecretWords.IsSecret(it.Key, it.Value.Text!))
+            .ToDictionary(it => it.Key, it => it.Value.Text!);
         var inline = build.Take("dockerfile_inline")?.AsText("dockerfile_inline");
         List<string> arguments = [$"--tag={tag}", .. given.Select(it => $"--build-arg={it.Key}{(variables.ContainsKey(it.Key) ? "" : $"={it.Value.Text}")}")];
         if (build.Take("dockerfile") is { } file)
@@ -51,11 +79,16 @@ internal static class ImageTranslator
             arguments.Add($"--label={name}={(value.IsNull ? "" : value.AsPlain("labels"))}");
         foreach (var flag in new[] { "no_cache", "pull" }.Where(flag => build.Take(flag)?.AsFlag(flag) is true))
             arguments.Add($"--{flag.Replace('_', '-')}");
+        // Under these names another Dockerfile of the project finds the image here, and not in a registry.
+        build.TakeAll("tags");
+        var tags = BuiltImages.TagsOf(statement.Service, project.Name, statement.Name).Where(it => !it.Contains('@', StringComparison.Ordinal));
+        arguments.AddRange(tags.Where(it => $"localhost/{it}" != tag).Select(it => $"--tag={it}"));
+
         // Otherwise a remote context could read as an option.
         arguments.Add(context[0] == '-' ? throw build.Wrong("context", "a path or a URL") : context);
         var shown = arguments.Select(word => word.Replace(project.Folder, ".", StringComparison.Ordinal)).Select(CommandText.Quote);
         statement.Note(build, "build", $"Applying the Compose file builds this image. For the list, run: docker build {string.Join(' ', shown)} && docker save -o {archive} {tag}");
         statement.Add(build, $"image {KhanText.Quote(archive)}");
-        return new(statement.Name, build.Place, tag, archive, arguments) { Variables = variables, Dockerfile = inline };
+        return new(statement.Name, build.Place, tag, archive, arguments) { Variables = variables, Dockerfile = inline, Depth = DepthOf(statement) };
     }
 }

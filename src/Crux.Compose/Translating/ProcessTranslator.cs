@@ -5,7 +5,7 @@ namespace Crux.Compose.Translating;
 /// <summary>Translates the command, its user and its directory.</summary>
 internal static class ProcessTranslator
 {
-    private const string Script = "COMPOSE_COMMAND";
+    public const string Script = "COMPOSE_COMMAND";
 
     public static void Translate(Statement statement)
     {

@@ -9,7 +9,7 @@ namespace Crux.Compose.Translating;
 internal sealed class Statement(string name, string api, Node service, MessageLog log, Func<string, bool> isPending)
 {
     /// <summary>The limits of a manifest.</summary>
-    public const int MaxSecrets = 64, MaxSecretBytes = 32 << 10;
+    public const int MaxSecrets = 320, MaxSecretBytes = 32 << 10;
 
     public string Name => name;
 

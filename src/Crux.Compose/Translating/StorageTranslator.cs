@@ -8,6 +8,7 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
 {
     private readonly List<VolumeUse> _uses = [];
     private readonly ShippedFiles _shipped = new(project, files);
+    private readonly KeptStorage _kept = new(project, statements.Values.Select(statement => statement.Api).ToHashSet());
 
     /// <summary>After <see cref="Decide"/>: the entries that become volumes.</summary>
     public List<VolumeUse> Volumes => _uses.FindAll(use => use.Volume is not null);
@@ -39,25 +40,29 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
     {
         foreach (var statement in statements.Values)
             statement.WithEach("volumes_from", item => Borrow(statement, item));
-        var names = new Dictionary<string, string>();
+        KeepMounts();
+        var names = new HashSet<string>();
         // Named volumes first, so that they keep their names.
         foreach (var uses in _uses.Where(use => use.Source.Length > 0).GroupBy(use => use.Source).OrderBy(uses => uses.Key[0] == '/' || uses.First().IsAnonymous))
         {
             var first = uses.First();
-            if (uses.Key[0] == '/' && !IsNewData([.. uses]))
-                continue;
             var written = first.Relative is null ? uses.Key : Path.GetRelativePath(project.Folder, uses.Key);
             var name = Names.OfVolume(written);
-            name = names.TryAdd(name, uses.Key) ? name : $"{name}-{Names.HashOf(written)}";
+            name = names.Contains(name) ? $"{name}-{Names.HashOf(written)}" : name;
+            if (uses.Key[0] == '/' && !IsVolume([.. uses], name))
+                continue;
+            if (first.IsExternal)
+                CheckExternal(first, name);
+            names.Add(name);
             foreach (var use in uses)
                 use.Volume = name;
         }
     }
 
-    /// <summary>Gives each path an anonymous volume, as Compose does. Not to replicas, which could then neither move nor overlap in an update.</summary>
+    /// <summary>Gives each path an anonymous volume, as Compose does. Not to a job, which would then wait for a node that has died.</summary>
     public void AddImageVolumes(Statement statement, IEnumerable<string> paths)
     {
-        if (statement.IsJob || (statement.Main ?? statement).Count != 1)
+        if (statement.IsJob)
             return;
         foreach (var path in paths.Where(path => path is ['/', _, ..] && !path.Contains('$', StringComparison.Ordinal)).Order(StringComparer.Ordinal))
         {
@@ -84,7 +89,7 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
         if (own.Find(other => other.Volume == use.Volume) != use)
             throw new ComposeException(use.At.Place, "volume mounted twice", "A service can mount a volume at one path only. Use two volumes, or a link in the image.");
         if (use.Relative is not null)
-            statement.Note(use.At, "bind as volume", $"{use.Relative} holds no files here, so it is taken for data, and becomes a volume on a node.");
+            statement.Note(use.At, "bind as volume", $"{use.Relative} is a volume on a node, because it held no files when the project was first applied.");
         var owner = statement.Main is { } main ? $" of {main.Api}" : "";
         var access = use.IsReadOnly ? " read-only" : "";
         statement.Add(use.At, $"volume {use.Volume}{owner} at {KhanText.Quote(use.Target)}{access}{(use.IsFilled ? " from image" : "")}");
@@ -128,9 +133,14 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
         {
             TmpfsTranslator.Translate(use);
         }
-        else if (use.Relative is null || use.Source == "/")
+        else if (use.Relative is null || use.Source == "/" || use.IsKeptMount)
         {
             Absolute(use);
+        }
+        else if (IsLost(use))
+        {
+            var advice = "Restore it, as from a checkout that has it, or remove the entry.";
+            throw new ComposeException(use.At.Place, "files are missing", $"{use.Relative} has no files here, and the service has them now. {advice}");
         }
         else
         {
@@ -143,12 +153,42 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
         }
     }
 
+    private bool IsLost(VolumeUse use) => _kept.WasShipped(use) && (files.Find(use.Source) is null || _shipped.IsEmptyFolder(use));
+
+    // What a service has, it keeps.
+    private void KeepMounts()
+    {
+        var sources = _uses.Select(use => use.Source).Where(source => source is ['/', ..]).ToHashSet();
+        var relative = _uses.Index().Where(it => it.Item.Relative is not null && ShippedFiles.ChoiceOf(it.Item) is not ("volume" or "files"));
+        foreach (var (index, use) in relative.ToList())
+        {
+            if (_kept.FindMount(use.Source, sources) is not { } kept)
+                continue;
+            _uses[index] = use with { Source = kept, IsKeptMount = true };
+            if (kept != use.Source)
+                use.Service.Note(use.At, "kept mount", $"{use.Relative} stays {kept}, which has its data. For another folder, write its absolute path.");
+        }
+    }
+
+    private void CheckExternal(VolumeUse use, string name)
+    {
+        const string Advice = "To use Docker's data, mount its absolute path. To start with an empty volume, remove 'external'.";
+        if (_kept.Lacks(name))
+            use.Service.Refuse(use.At, "external volume", $"The volume '{use.Source}' is external, and the flock has none of that name. {Advice}");
+        else if (project.Stored is null)
+            use.Service.Todo(use.At, "external volume", $"The volume '{use.Source}' is external, so the flock must have it. {Advice}");
+    }
+
     // A folder that is missing or empty has nothing to lose.
-    private bool IsNewData(List<VolumeUse> uses)
+    private bool IsVolume(List<VolumeUse> uses, string name)
     {
         var source = uses[0].Source;
         if (uses.Select(ShippedFiles.ChoiceOf).FirstOrDefault(choice => choice is not null) is { } chosen)
             return chosen == "volume";
+        if (uses.Exists(use => use.IsKeptMount || IsLost(use)))
+            return false;
+        if (uses.TrueForAll(use => use.Relative is not null) && _kept.HasVolumeOfPath(name))
+            return true;
         var overlaps = _uses.Exists(other => IsWithin(other.Source, source) || IsWithin(source, other.Source) && other.Source.Length > 0);
         return !overlaps && uses.TrueForAll(use => use.Relative is not null) && uses.Exists(use => !use.IsReadOnly) && _shipped.IsEmptyFolder(uses[0]);
     }
@@ -167,9 +207,8 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
             return use with { Source = Path.TrimEndingDirectorySeparator(device.AsPlain("device")), IsReadOnly = use.IsReadOnly || flags.Contains("ro") };
         if (options is { Fields.Count: > 0 } || !isLocal || use.Source[0] == '/')
             throw new ComposeException(declared.Place, "volume driver", "Crux has no volume drivers. Mount the file system on the nodes, and name its absolute path.");
-        if (declared["external"] is { Text: not "false" })
-            use.Service.Note(use.At, "external volume", $"'{use.Source}' is a new volume of this project. To use Docker's data, mount its absolute path.");
-        return use with { Owner = declared["x-crux"]?["owner"] };
+        var isExternal = declared["external"] is { } external && (external.Text is null || external.AsFlag("external"));
+        return use with { Owner = declared["x-crux"]?["owner"], IsExternal = isExternal };
     }
 
     private void Borrow(Statement statement, Node item)

@@ -21,6 +21,12 @@ internal sealed record VolumeUse(Statement Service, Node At, string Source, stri
     /// <summary>For a volume that is declared as a tmpfs: its mount options, separated by commas.</summary>
     public Node? MountOptions { get; init; }
 
+    /// <summary>Whether it is a relative path that the project has mounted from the node before.</summary>
+    public bool IsKeptMount { get; init; }
+
+    /// <summary>Whether it is a named volume that must exist already.</summary>
+    public bool IsExternal { get; init; }
+
     /// <summary>The service that <c>x-crux</c> names as the volume's owner.</summary>
     public Node? Owner { get; init; }
 }

@@ -50,7 +50,7 @@ internal static class DataScopes
     private static void LimitChange(ManifestChange request, HordeCall call)
     {
         var body = call.ReadSigned(request.Document, ManifestBody.Parser, it => HordeNames.HordeOf(it.App));
-        call.Audit = $"{(request.Secret is null ? "manifest" : "secret")} set {HordeNames.LocalOf(body.App)}, version {body.Version}";
+        call.Audit = $"{(request.Secrets.Count == 0 ? "manifest" : "secret")} set {HordeNames.LocalOf(body.App)}, version {body.Version}";
     }
 
     private static void Conclude(ManifestOutcome outcome, HordeCall call) => call.Audit = outcome.Succeeded ? call.Audit : null;

@@ -59,6 +59,9 @@ internal sealed record IntentSnapshot
     /// <summary>The nodes of writable mounts, by ids like those of volumes.</summary>
     public ImmutableSortedDictionary<string, VolumeBinding> Mounts { get; init; } = Maps.ByName<VolumeBinding>();
 
+    /// <summary>By service.</summary>
+    public ImmutableSortedDictionary<string, LastImage> LastImages { get; init; } = Maps.ByName<LastImage>();
+
     /// <summary>By api and index, as in <c>db1.0</c>.</summary>
     public ImmutableSortedDictionary<string, VolumeMove> Moves { get; init; } = Maps.ByName<VolumeMove>();
 
@@ -208,6 +211,7 @@ internal sealed record IntentSnapshot
             IntentKeys.JobRequests => this with { JobRequests = Set(JobRequests, name, entry, it => it.Revision) },
             IntentKeys.Volumes => WithVolume(name, entry),
             IntentKeys.Mounts => this with { Mounts = Set(Mounts, name, entry, Parse<VolumeBinding>) },
+            IntentKeys.LastImages => this with { LastImages = Set(LastImages, name, entry, Parse<LastImage>) },
             IntentKeys.Moves => this with { Moves = Set(Moves, name, entry, Parse<VolumeMove>) },
             IntentKeys.Envoys => this with { Envoys = Set(Envoys, name, entry, Parse<EnvoyRecord>) },
             IntentKeys.Forced => this with { Forced = Set(Forced, name, entry, it => it.Value.Length > 0) },

@@ -74,7 +74,8 @@ internal sealed class ListChange
             writes.Add(new(OrderKey, null));
 
         var marks = _before.Restarts.Keys.Except(After.Services.Select(service => service.Name));
-        var cleanups = (_old?.ReleaseImages(After.Services, now) ?? [])
+        var cleanups = RecordsOfDropped()
+            .Concat(_old?.ReleaseImages(After.Services, now) ?? [])
             .Concat(marks.Select(it => new InfoWrite(IntentKeys.Restarts + it, null)));
         return new([new(IntentKeys.ListsLock, _before.ListsLock)], [.. writes, .. cleanups.Take(MaxCleanups)]);
     }
@@ -95,6 +96,23 @@ internal sealed class ListChange
     /// <summary>The write that lets proctor stop the covered services' instances that are out of place.</summary>
     public InfoWrite AllowStops() =>
         new(OrderKey, new StopOrder { Version = StopOrderRules.Version, Services = { ListCovered() } }.ToByteArray());
+
+    private List<InfoWrite> RecordsOfDropped()
+    {
+        var names = Dropped.ToHashSet();
+        var dropped = (_old?.Services ?? []).Where(service => names.Contains(service.Name)).ToList();
+        var images = dropped.Where(service => service.Statement.Program is { HasStorage: true, Image: [not ('.' or '/'), ..] })
+            .Select(service => new InfoWrite(IntentKeys.LastImages + service.Name, LastImageOf(service).ToByteArray()));
+
+        // As after 'docker compose down', such a job runs again when its list returns. The lock fails a late write of proctor.
+        var jobs = dropped.Where(service => service.Statement is { Schedule: null, Program.RerunsOnChange: true })
+            .Select(job => new InfoWrite(IntentKeys.Jobs + job.Name, null))
+            .ToList();
+        return jobs.Count == 0 ? [.. images] : [new(IntentKeys.RolloutsLock, []), .. jobs, .. images];
+    }
+
+    private static LastImage LastImageOf(ListedService service) =>
+        new() { Version = 1, Image = service.Statement.Program.Image, Checksum = service.Artifact.Checksum };
 
     // In a list without a table, all services share one document. A named set may have changed outside the statement.
     private bool MayDiffer(ListedService service, ListedService? old) =>

@@ -126,6 +126,19 @@ public sealed record ProgramSettings
     /// <summary>How long one run of a job may take.</summary>
     public TimeSpan RunLimit { get; init; }
 
+    /// <summary>Those of an image's <c>VOLUME</c> paths for which the block has no line. What is written there ends with the instance.</summary>
+    public IEnumerable<string> FindUncovered(IEnumerable<string> declared)
+    {
+        List<string> chosen =
+        [
+            .. AllVolumes.Select(volume => volume.Path).Where(path => path.Length > 0),
+            .. Container.Mounts.Select(mount => mount.Target),
+            .. Container.Tmpfs.Select(tmpfs => tmpfs.Path),
+            .. Folders.Select(folder => folder.Path),
+        ];
+        return declared.Where(path => !chosen.Exists(outer => $"{path}/".StartsWith($"{outer}/", StringComparison.Ordinal)));
+    }
+
     /// <summary>Whether the program is installed on the machines, so that nothing needs to be published.</summary>
     public bool IsInstalled => Image is null && Executable is ['/', ..];
 

@@ -48,8 +48,10 @@ internal sealed class ServicePlanner
     /// </summary>
     private bool AllowsGaps => _service.On is not null || (_service.CountsNodes && _service.Program is { IsJob: false, HasStorage: false });
 
-    // To move an exclusive instance interrupts its service.
-    private bool MayRebalance => _service is { On: null, Program: { IsExclusive: false, IsJob: false, HasStorage: false } };
+    // To move an exclusive instance interrupts its service. Clients know a fixed port by the address of its node.
+    private bool MayRebalance =>
+        _service is { On: null, Program: { IsExclusive: false, IsStopFirst: false, IsJob: false, HasStorage: false } }
+        && !_service.Program.FixedPorts.Any();
 
     /// <summary>The indexes of present instances that have no node yet. Their replacements take them over.</summary>
     private IEnumerable<int> Displaced => _input.Present.Select(slot => slot.Index).Where(index => !_placed.ContainsKey(index)).Order();

@@ -28,6 +28,9 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
         var service = new VersionResolver(intent, Signatures.Of(node)).TiedTo(listed, document.Update);
         if (service.WithPresent(document, intent.Manifests).Problem is { } problem)
             throw PlacementFault.Refused($"The update is refused: {problem}.");
+        if (StorageRules.CheckImageVolumes(service.With(document, manifest: null)) is { } objection)
+            throw PlacementFault.Refused($"The update is refused. {objection.Text}");
+
         var warnings = await new HordeAdmission(node).AdmitAsync(service.Horde, [service.With(document, manifest: null)], intent, cancellationToken);
         var outcome = await _store.CommitAsync(new([new(IntentKeys.Lists + service.List, intent.Lists[service.List].Revision)], [new(IntentKeys.Updates + service.Name, raw)]), cancellationToken);
         if (!outcome.Succeeded)

@@ -41,6 +41,17 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
             throw PlacementFault.Refused($"The list '{name}' has just been changed by somebody else, so nothing was changed. Run the plan again.");
     }
 
+    private static void DemandNoObjection(IntentSnapshot intent, AppliedList list, Signatures signatures, ICollection<string> flags)
+    {
+        var listed = (intent.Lists.GetValueOrDefault(list.Name)?.Services ?? []).ToDictionary(service => service.Name);
+        var resolver = new VersionResolver(intent, signatures);
+        if (Objection.FindRefusal(ChangeRules.Check(intent, list, FindPresent), flags) is { } refusal)
+            throw PlacementFault.WouldStop(refusal);
+
+        ListedService? FindPresent(string name) =>
+            listed.TryGetValue(name, out var service) ? resolver.VersionsOf(service).Effective ?? service : null;
+    }
+
     private static void GuardRoutes(IntentSnapshot intent, ListChange change, bool allowsStop)
     {
         if (!allowsStop && RouteClaims.FindLoss(intent, change.After) is { } loss)
@@ -87,6 +98,7 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
             var dangling = intent.FindDanglingNames(list.Body.Horde);
             return new IntentReply { Revision = Math.Max(revision, intent.Lists[list.Name].Revision), Warnings = { warnings, dangling } };
         }
+        DemandNoObjection(intent, list, signatures, request.Flags);
         if (intent.Lists.ContainsKey(list.Name))
             warnings.AddRange(await CheckStopsAsync(change, request.AllowStop, cancellationToken));
         return await TryCommitAsync(change, request.AllowStop, warnings, cancellationToken);

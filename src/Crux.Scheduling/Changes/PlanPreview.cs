@@ -76,6 +76,8 @@ internal sealed class PlanPreview
         foreach (var name in names.Order(StringComparer.Ordinal))
             AddChange(reply, name, plans.GetValueOrDefault(name), table, shrinking.Contains(name));
         AddIngress(reply, table.Nodes);
+        var objections = _list is null ? [] : ChangeRules.Check(_situation.Intent, _list, _before.GetValueOrDefault);
+        reply.Objections.AddRange(objections.Select(it => new ListObjection { Service = it.Service, Text = it.Text, Flag = it.Flag }));
         return reply;
     }
 

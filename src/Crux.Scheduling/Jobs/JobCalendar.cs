@@ -19,12 +19,17 @@ internal static class JobCalendar
     /// <summary>The run that is under way; null if none is.</summary>
     public static JobRun? CurrentOf(JobRecord? record) => record is { Version: Version, Runs: [{ EndedUnixMs: 0 } run, ..] } ? run : null;
 
-    /// <summary>Whether <c>after</c> is met. With <c>rerun on change</c>, the success of another version does not count.</summary>
+    /// <summary>Whether it has succeeded. With <c>rerun on change</c>, the success of another version does not count.</summary>
     /// <remarks>Other names in its private network don't make it another version. They only give a failed job a new run.</remarks>
     public static bool HasSucceeded(ListedService job, JobRecord? record) => record is { Succeeded: true }
         && !(job is { Statement: { Schedule: null, Program.RerunsOnChange: true } }
             && record.Runs is [{ Digest.Length: > 0 } last, ..]
             && !last.Digest.StartsWith(job.Digest + job.TemplatesDigest, StringComparison.Ordinal));
+
+    /// <summary>Whether a job has succeeded, and on the data that its services have now.</summary>
+    public static bool IsDone(ListedService job, IntentSnapshot intent) =>
+        intent.Jobs.GetValueOrDefault(job.Name) is { } record && HasSucceeded(job, record)
+        && JobData.Of(job, intent) is { IsMissing: false } data && data.EmptiedAt <= record.EmptiedAt;
 
     /// <summary>Whether a run may begin now. One that counts nodes would leave out those that are missing.</summary>
     public static bool MayBegin(ListedService job, Restraint restraint) =>
@@ -47,12 +52,15 @@ internal static class JobCalendar
         if (record.Schedule != (schedule?.ToString() ?? "") || record.ScheduledUntilUnixMs > nowUnixMs + MaxAheadMs)
             (record.Schedule, record.ScheduledUntilUnixMs) = (schedule?.ToString() ?? "", nowUnixMs);
         var (last, request) = (record.Runs.FirstOrDefault() ?? new(), intent.JobRequests.GetValueOrDefault(job.Name));
+        var data = JobData.Of(job, intent);
+        var hasNewData = data.EmptiedAt > record.EmptiedAt && record.Runs.Count > 0;
         var cause = FindNext() is > 0 and var due && due <= nowUnixMs ? "schedule"
             : request > last.Request ? "operator"
+            : hasNewData ? "new data"
             : schedule is null && !HasSucceeded(job, record) && last.Digest != job.Digest + job.FilesDigest ? "apply" : null;
         if (cause is null || !mayBegin || CurrentOf(record) is not null)
             return state;
-        record.Succeeded = HasSucceeded(job, record);
+        record.Succeeded = HasSucceeded(job, record) && !hasNewData;
         record.Runs.Insert(0, new JobRun { Number = last.Number + 1, Cause = cause, StartedUnixMs = nowUnixMs, Digest = job.Digest + job.FilesDigest, Request = request });
         while (record.Runs.Count > MaxRuns)
             record.Runs.RemoveAt(MaxRuns);
@@ -85,6 +93,7 @@ internal static class JobCalendar
         CurrentOf(record)?.EndedUnixMs = nowUnixMs;
         record.Runs.Insert(0, run);
         record.Succeeded = true;
+        record.EmptiedAt = intent.Revision;
         return record;
     }
 

@@ -79,6 +79,7 @@ internal sealed class JobStep : ServiceStep
             var failure = failed is not null ? Facts.Blame(failed, $"failed: {failed.Report!.Status.LastExit}").Reason : isComplete ? "" : "it did not finish within its deadline";
             (run.EndedUnixMs, run.Failure) = (nowUnixMs, string.Concat(failure.EnumerateRunes().Take(MaxFailureLength)));
             next.Succeeded |= failure.Length == 0;
+            next.EmptiedAt = Math.Max(next.EmptiedAt, JobData.Of(Service, Facts.Intent).EmptiedAt);
             return;
         }
         if (done.Count + kept.Count(it => !HasEnded(it)) + missing.Count < Needed

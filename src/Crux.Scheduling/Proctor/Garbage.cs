@@ -23,12 +23,16 @@ internal static class Garbage
         var keys = FindUnusedReverts(catalog).Select(name => IntentKeys.Reverts + name)
             .Concat(intent.Updates.Keys.Where(name => !catalog.Services.ContainsKey(name)).Select(name => IntentKeys.Updates + name))
             .Concat(intent.Moves.Keys.Where(owner => MoveRecords.BindingsOf(intent, owner).Count == 0).Select(owner => IntentKeys.Moves + owner))
+            .Concat(intent.LastImages.Keys.Where(name => !KeepsLastImage(name, catalog)).Select(name => IntentKeys.LastImages + name))
             .Concat(JobCalendar.FindUnused(intent));
         var records = keys.Select(key => new InfoWrite(key, null)).Concat(EnvoyBoard.FindUnused(catalog));
         return rollouts.Select(name => RemoveRollout(name, intent))
             .Concat(records.Select(write => new InfoTransaction([], [write])))
             .Concat(FindDocuments(intent, nowUnixMs));
     }
+
+    private static bool KeepsLastImage(string service, Catalog catalog) => !catalog.Services.ContainsKey(service)
+        && (catalog.Intent.VolumeIds.ContainsKey(service) || MountRecords.Of(catalog.Intent, service).Any());
 
     // Its reverts stay, so that the same list does not bring a bad build back.
     private static InfoTransaction RemoveRollout(string name, IntentSnapshot intent)

@@ -17,6 +17,8 @@ internal sealed class Healer
     public static string? FindTie(ListedService service, IntentSnapshot intent) =>
         service.Statement.Program.Volumes.Count > 0 ? "its volume is on that node"
         : intent.BindingMountsOf(service) is [var mount, ..] ? $"its data in {mount.Source} is on that node"
+        : service.Statement.Program.Network.Ports.FirstOrDefault(port => port.Published > 0) is { } port
+            ? $"clients know its port {port.Published} on that node"
         : service.Statement.Program.Beside is { } main ? $"it runs beside {main}"
         : service.Statement.Program.StartAttempts > 1 ? "a move would give it more attempts than its 'restart' line allows"
         : service.Statement.On is not null ? "its statement runs one instance on each node"

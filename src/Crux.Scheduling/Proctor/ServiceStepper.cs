@@ -230,7 +230,7 @@ internal sealed class ServiceStepper(Assigner assigner, RequestDesk requests, En
             var name = prerequisite.Service;
             if (situation.Catalog.Services.GetValueOrDefault(name)?.Requested is { IsJob: true } job)
             {
-                if (JobCalendar.HasSucceeded(job, situation.Intent.Jobs.GetValueOrDefault(name)))
+                if (JobCalendar.IsDone(job, situation.Intent))
                     continue;
                 return $"the job {name} to succeed";
             }

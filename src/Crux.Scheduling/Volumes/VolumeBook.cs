@@ -112,6 +112,7 @@ internal sealed class VolumeBook
                 continue;
             var binding = new VolumeBinding { Version = Version, NodeId = BytesOf(node), Node = NameOf(node), Created = isCreated };
             binding.MoveId = stored is not null && NodeOf(stored) == node ? stored.MoveId : 0;
+            binding.EmptiedAt = stored?.EmptiedAt ?? (isCreated ? 0 : _intent.Revision);
             yield return new(IntentKeys.Volumes + id, binding.ToByteArray());
         }
         // Its node refused the instance, or the list has changed, before there was any data.

@@ -28,20 +28,21 @@ internal sealed class ManifestStore(NodeContext node, IGroupInfo info, KeyHolder
         var (history, secrets) = await ListAsync(app, cancellationToken);
         var (raw, historyKey) = (manifest.Raw.ToArray(), $"{ManifestKeys.HistoryOf(app)}{manifest.Version:D10}");
         List<InfoWrite> writes = [new(ManifestKeys.Current + app, raw), new(historyKey, raw)];
-        if (change.Secret is { } secret)
+        foreach (var secret in change.Secrets)
         {
             var reference = SecretCodec.ReferenceOf(secret);
             if (!manifest.Secrets.Values.Contains(reference) || SecretCodec.Open(app, reference, secret) is null)
                 throw Refused("its new secret does not belong to it");
-            await holder.DepositAsync(new SecretKeys { Keys = { secret.Key } }, cancellationToken);
             writes.Add(new(ManifestKeys.SecretsOf(app) + reference, secret.Envelope.ToByteArray()));
         }
+        if (change.Secrets.Count > 0)
+            await holder.DepositAsync(new SecretKeys { Keys = { change.Secrets.Select(secret => secret.Key) } }, cancellationToken);
         var earlier = history.Where(entry => string.CompareOrdinal(entry.Key, historyKey) < 0).TakeLast(ManifestRules.KeptVersions - 1).ToList();
         var used = earlier.SelectMany(entry => Manifest.TryRead(entry.Value, out var old) ? old.Secrets.Values : []).Concat(manifest.Secrets.Values).ToHashSet();
         if (secrets.Any(entry => !used.Contains(entry.Key[ManifestKeys.SecretsOf(app).Length..])))
             used.UnionWith((await Task.WhenAll(SecretUses.Select(read => read(cancellationToken)))).SelectMany(references => references));
         var kept = used.Select(reference => ManifestKeys.SecretsOf(app) + reference).Concat(earlier.Select(entry => entry.Key)).Append(historyKey);
-        writes.AddRange(history.Concat(secrets).Select(entry => entry.Key).Except(kept).Take(MaxDeletes).Select(key => new InfoWrite(key, null)));
+        writes.AddRange(history.Concat(secrets).Select(entry => entry.Key).Except(kept).Take(MaxDeletes - change.Secrets.Count).Select(key => new InfoWrite(key, null)));
         var outcome = await info.CommitAsync(new([new(ManifestKeys.Current + app, change.BaseRevision)], writes), cancellationToken);
         return new ManifestOutcome { Succeeded = outcome.Succeeded, Revision = outcome.Revision };
     }

@@ -56,13 +56,14 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
     {
         await using var api = await StartAsync();
         await api.AskAsync("PUT lists/data", new { source = ListOf("data1", "volume files\n") });
-        await api.AskAsync("POST services/data1/scale", new { count = 2 }, 409, "would serve an empty one");
+        await api.AskAsync("POST services/data1/scale", new { count = 2 }, 409, "would serve empty storage");
         await api.AskAsync("POST services/dta1/scale", new { count = 2 }, 409, "Did you mean");
         await api.AskAsync("GET lists/data", part: "data1 x1");
 
         var renamed = new { source = ListOf("data1", "volume file\n").Replace("x1", "x2") };
-        await api.AskAsync("POST lists/data/plan", renamed, part: "gets the volume file in place of files");
-        await api.AskAsync("PUT lists/data", renamed, part: "gets the volume file in place of files");
+        await api.AskAsync("POST lists/data/plan", renamed, part: "would start without the volume data1.0.files");
+        await api.AskAsync("PUT lists/data", renamed, 409, "add --switch-volumes");
+        await api.AskAsync("PUT lists/data", new { renamed.source, switchVolumes = true });
         await api.AskAsync("POST services/data1/scale", new { count = 3 }, part: "now differs from its file");
     }
 

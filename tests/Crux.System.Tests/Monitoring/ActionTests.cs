@@ -211,6 +211,11 @@ public sealed class ActionTests
         await OpenAsync(dashboard, "services/db1", "db1.0.data node1 in-use");
         await dashboard.ActAsync("Snapshot", "Copies these volumes to .*bucket", @"Snapshot \w{8} has", verb: "Take the snapshot");
         Assert.Contains("db1.0", await flock.CruxAsync("volume", "snapshots"));
+        await dashboard.ChooseAsync("Scale");
+        await dashboard.Page.TypeAsync("dialog input", "2");
+        await dashboard.ShowsAsync("Each further instance of db1 would serve empty storage.*Start on other data");
+        Assert.Equal("true", await dashboard.Page.EvaluateExpressionAsync<string>("document.querySelector('dialog .primary').ariaDisabled"));
+        await dashboard.ChooseAsync("Cancel");
         await dashboard.ActAsync("Stop", "Stop db1.*1 to stop", "Stopping db1");
         await flock.WhenRunningAsync("/bin/sleep 7110", 0);
     }

@@ -6,7 +6,7 @@ namespace Crux.System.Tests.Networks;
 /// <summary>One Compose file on a flock that starts with one node and grows to three.</summary>
 public sealed class ComposeTests
 {
-    private const string Registry = "127.0.0.1:5000";
+    private const string Registry = LabRegistry.Address;
 
     private const string Project = $$$"""
         name: shop
@@ -23,6 +23,7 @@ public sealed class ComposeTests
           web:
             <<: *app
             restart: unless-stopped
+            tmpfs: /seed
             deploy: {replicas: 3, update_config: {parallelism: 0, monitor: 1s}}
             healthcheck: {test: "wget -qO- http://web:8000/cgi-bin/visit", interval: 2s}
             depends_on:
@@ -91,9 +92,7 @@ public sealed class ComposeTests
         await flock.UntilAsync(["lists"], _ => true);
 
         Assert.Contains("+ env DATABASE_URL", await shell.RunAsync("crux plan compose.yaml"));
-        var applied = await shell.RunAsync("crux apply compose.yaml --wait");
-        Assert.Contains("The image of shop-web keeps data in /seed", applied);
-        Assert.DoesNotContain("The image of shop-cache", applied);
+        await shell.RunAsync("crux apply compose.yaml --wait");
         await RunAsComposeWouldAsync(shell);
 
         Assert.Contains("is unchanged", await shell.RunAsync("crux apply compose.yaml"));
@@ -159,14 +158,13 @@ public sealed class ComposeTests
     private static async Task PushImagesAsync(RunningFlock flock, OperatorShell shell)
     {
         var lab = flock.Flock.Lab.Directory;
-        flock.Write("registry.yml", $"version: 0.1\nstorage: {{filesystem: {{rootdirectory: {lab.In("registry")}}}}}\nhttp: {{addr: '{Registry}'}}\n");
-        shell.Start("exec docker-registry serve registry.yml");
+        LabRegistry.Start(flock, shell);
         DebianImages.Nginx(lab.In("nginx-1"));
         DebianImages.Postgres(lab.In("postgres-1"));
         DebianImages.Application(lab.In("shop-1"), "version = 1", $"www/cgi-bin/visit = {Visit}", "seed/hello = from the image");
         DebianImages.Application(lab.In("shop-2"), "version = 2", $"www/cgi-bin/visit = {Visit}");
         foreach (var image in new[] { "nginx-1", "postgres-1", "shop-1", "shop-2" })
-            await shell.UntilAsync($"skopeo copy -q --dest-tls-verify=false oci:{image} docker://{Registry}/{image.Replace('-', ':')}");
+            await LabRegistry.PushAsync(shell, image, image.Replace('-', ':'));
     }
 
     private static async Task RunAsComposeWouldAsync(OperatorShell shell)

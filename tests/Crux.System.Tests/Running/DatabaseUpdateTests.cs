@@ -6,7 +6,7 @@ namespace Crux.System.Tests.Running;
 /// <summary>Real PostgreSQL from a Compose file, with its data in a folder beside that file.</summary>
 public sealed class DatabaseUpdateTests
 {
-    private const string Registry = "127.0.0.1:5000";
+    private const string Registry = LabRegistry.Address;
 
     private const string Project = $$"""
         name: shop
@@ -62,10 +62,9 @@ public sealed class DatabaseUpdateTests
         var lab = flock.Flock.Lab.Directory;
         var shell = new OperatorShell(flock, flock.Nodes[0], lab.FullName);
         flock.Nodes[0].Start("--consent", flock.Write("consent", $"mount \"{lab.FullName}\"\n"));
-        flock.Write("registry.yml", $"version: 0.1\nstorage: {{filesystem: {{rootdirectory: {lab.In("registry")}}}}}\nhttp: {{addr: '{Registry}'}}\n");
-        shell.Start("exec docker-registry serve registry.yml");
+        LabRegistry.Start(flock, shell);
         DebianImages.Postgres(lab.In("postgres-1"));
-        await shell.UntilAsync($"skopeo copy -q --dest-tls-verify=false oci:postgres-1 docker://{Registry}/postgres:1");
+        await LabRegistry.PushAsync(shell, "postgres-1", "postgres:1");
         flock.Write("compose.yaml", Project);
         // A folder that holds files is mounted.
         await shell.RunAsync("mkdir pgdata; touch pgdata/password; chown -R 70:71 pgdata");

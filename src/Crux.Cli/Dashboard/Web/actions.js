@@ -52,7 +52,7 @@ const scaling = ({ name, list }) => ({
   },
   show: plan => [planView(plan), notice(`The applied list ${list} will differ from its file. Change the file too, or applying it sets the count back.`)],
   obstacle: isDenied,
-  run: ({ count, allowStop, believe }, plan) => call('POST', '/services/*/scale', name, { count, allowStop, believe, ifPlan: plan.planId }),
+  run: (values, plan) => call('POST', '/services/*/scale', name, { ...values, ifPlan: plan.planId }),
 });
 
 export const scale = service => ({
@@ -151,8 +151,8 @@ export const applyList = (name, source, base, applied) => ({
     notice('The applied list will differ from its file. Download it to keep your changes.', 'busy'),
   ],
   obstacle: isDenied,
-  async run({ allowStop, believe }, plan) {
-    const answer = await call('PUT', '/lists/*', name, { source, allowStop, believe, ifPlan: plan.planId });
+  async run(values, plan) {
+    const answer = await call('PUT', '/lists/*', name, { ...values, source, ifPlan: plan.planId });
     applied();
     return answer;
   },

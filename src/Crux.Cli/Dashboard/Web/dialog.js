@@ -4,6 +4,14 @@ import { notice, notices, prose } from './parts.js';
 
 const typingMs = 250;
 
+/** The options that override a refusal, by their keys in the API. */
+const overrides = {
+  allowStop: { flag: '--allow-stop', label: 'Stop instances without a replacement' },
+  switchVolumes: { flag: '--switch-volumes', label: 'Start on other data' },
+  removeOrphans: { flag: '--remove-orphans', label: 'Stop the services that the list no longer has' },
+  pull: { flag: '--pull', label: 'Take the newer image' },
+};
+
 export const isAsking = () => document.querySelector('dialog').open;
 
 /**
@@ -24,13 +32,14 @@ export function ask(visit, access, action) {
     Object.assign(plan, await action.plan(state.values).then(data => ({ data }), error => ({ error })));
     if (plan !== state.plan) return;
     if (plan.data?.needsAllowStop) state.guards.set('allowStop', true);
+    for (const { flag } of plan.data?.objections ?? []) if (flag) noteGuards({ message: flag });
     noteGuards(plan.error);
     draw();
   }
 
   // The commands name the option that would let them go on. It is offered, and never chosen for the operator.
   function noteGuards(error) {
-    if (error?.message.includes('--allow-stop')) state.guards.set('allowStop', true);
+    for (const [name, { flag }] of Object.entries(overrides)) if (error?.message.includes(flag)) state.guards.set(name, true);
     const doubt = error?.message.match(/--believe (\w+)/)?.[1];
     if (doubt) state.guards.set('believe', doubt);
   }
@@ -39,13 +48,18 @@ export function ask(visit, access, action) {
     Object.assign(state.values, changes);
     state.plan = {};
     state.error = null;
+    // The next plan offers again what it needs, so that a tick never outlasts its reason.
+    for (const name of Object.keys(changes).length ? Object.keys(overrides) : []) {
+      state.guards.delete(name);
+      delete state.values[name];
+    }
     clearTimeout(timer);
     timer = setTimeout(makePlan, typingMs);
     draw();
   }
 
   const isReady = () => state.plan?.data && !state.isSending && !state.answer && !action.obstacle?.(state.plan.data)
-    && (!state.guards.has('allowStop') || state.values.allowStop);
+    && Object.keys(overrides).every(name => !state.guards.has(name) || state.values[name]);
 
   async function submit(event) {
     event.preventDefault();
@@ -66,7 +80,7 @@ export function ask(visit, access, action) {
       if (name === 'believe') set({}); else draw();
     };
     return h('label.check', h('input', { type: 'checkbox', name, checked: state.values[name] === value, onchange }),
-      name === 'allowStop' ? 'Stop instances without a replacement' : 'I have checked this, and the node is right');
+      overrides[name]?.label ?? 'I have checked this, and the node is right');
   }
 
   function question() {

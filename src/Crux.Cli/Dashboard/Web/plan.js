@@ -4,7 +4,8 @@ import { badge, count, notice, notices, number } from './parts.js';
 
 const actionTones = { start: 'good', replace: 'busy', move: 'warn', stop: 'bad', run: 'good' };
 
-export const isDenied = ({ admission }) => admission?.admitted === false && 'The horde denies this list.';
+export const isDenied = ({ admission, objections }) => admission?.admitted === false ? 'The horde denies this list.'
+  : objections?.some(it => !it.flag) && 'The list needs the change that is named above.';
 
 export const planView = ({ services, admission, warnings = [] }) => h('div.plan-view',
   admission?.violations.map(it => notice(`The horde ${it.denied ? 'denies this' : 'warns'}: ${it.text}.`, it.denied ? 'bad' : 'warn')),

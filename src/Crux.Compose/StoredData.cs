@@ -1,0 +1,10 @@
+using Crux.Khan;
+
+namespace Crux.Compose;
+
+/// <summary>The storage that a project has in the flock. It decides what a path becomes, whatever lies on the deployer's disk today.</summary>
+/// <param name="Applied">Null if no list of its name is applied.</param>
+/// <param name="Volumes">The flock's volumes.</param>
+/// <param name="Mounts">The flock's writable mounts.</param>
+public sealed record StoredData(
+    KhanList? Applied, IReadOnlyList<(string Service, string Name)> Volumes, IReadOnlyList<(string Service, string Path)> Mounts);

@@ -1,0 +1,39 @@
+using static Crux.Compose.Tests.MemoryFiles;
+
+namespace Crux.Compose.Tests;
+
+public sealed class BuildTests
+{
+    [Theory]
+    [InlineData("image: acme/shop", "acme/shop")]
+    [InlineData("image: 'acme/shop:latest'", "docker.io/acme/shop")]
+    [InlineData("user: app", "shop-web")]
+    public void A_service_that_names_the_image_of_a_build_runs_that_build(string keys, string image)
+    {
+        var translation = Translate($"services: {{worker: {{image: {image}}}, web: {{build: ., {keys}}}}}");
+
+        var images = translation.Lines().Where(line => line.StartsWith("image ", StringComparison.Ordinal));
+        Assert.Equal(["image \"./shop-web.image.tar\"", "image \"./shop-web.image.tar\""], images);
+        Assert.Single(translation.Builds);
+    }
+
+    [Fact]
+    public void Another_tag_is_pulled() =>
+        Translate("services: {web: {build: ., image: acme/shop}, old: {image: 'acme/shop:1'}}").Has("image \"acme/shop:1\"");
+
+    [Theory]
+    [InlineData("web: {build: ., image: acme/shop, profiles: [dev]}, worker: {image: acme/shop}", "its profile is off")]
+    [InlineData("worker: {image: acme/shop, pull_policy: never}", "forbids pulling")]
+    public void An_image_that_is_meant_to_be_local_is_never_pulled(string services, string words) =>
+        Translate($"services: {{{services}}}").Says(MessageKind.Error, words);
+
+    [Fact]
+    public void A_dockerfile_can_start_from_the_build_of_a_dependency()
+    {
+        var builds = Translate("services: {web: {build: web, depends_on: [base]}, base: {build: base, image: acme/base}}").Builds;
+
+        var first = builds.MinBy(build => build.Depth)!;
+        Assert.Equal("base", first.Service);
+        Assert.Contains("--tag=acme/base", first.Arguments);
+    }
+}

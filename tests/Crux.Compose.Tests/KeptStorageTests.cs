@@ -1,0 +1,67 @@
+using Crux.Khan;
+
+namespace Crux.Compose.Tests;
+
+/// <summary>What a project has in the flock decides what its paths become, and not the deployer's disk.</summary>
+public sealed class KeptStorageTests
+{
+    private const string Project = "services: {db: {image: a, volumes: ['./data:/d']}}";
+    private const string External = "services: {db: {image: a, volumes: ['pg:/d']}}\nvolumes: {pg: {external: true}}";
+
+    [Theory]
+    [InlineData("/srv/shop/data")]
+    [InlineData("/builds/17/shop/data")]
+    public void A_fresh_checkout_keeps_the_mount(string source)
+    {
+        var line = $"mount \"{source}\" at \"/d\"";
+
+        Translate(Project, Applied($"run shop-db {{ {line} }}")).Has(line);
+        Translate(Project, new(null, [], [("shop-db", source)])).Has(line);
+        Translate(Project, Applied($"run shop-db {{ {line} }}"), ("data/copy", "x")).Has(line);
+    }
+
+    [Fact]
+    public void Paths_that_end_alike_keep_their_own_mounts()
+    {
+        string[] lines = ["mount \"/old/db/data\" at \"/a\"", "mount \"/old/data\" at \"/b\""];
+
+        Translate("services: {db: {image: a, volumes: ['./db/data:/a', './data:/b']}}", Applied($"run shop-db {{\n{string.Join('\n', lines)}\n}}"))
+            .Has(lines);
+    }
+
+    [Fact]
+    public void A_folder_that_has_got_files_stays_a_volume()
+    {
+        const string Line = "volume data at \"/d\"";
+        var first = Translate(Project, new(null, [], [])).Has(Line);
+
+        Translate(Project, Applied(first.Text), ("data/file", "x")).Has(Line);
+        Translate(Project, new(null, [("shop-db", "data")], []), ("data/file", "x")).Has(Line);
+        Translate(Project, new(null, [("blog-db", "data")], []), ("data/file", "x")).Has("mount \"/srv/shop/data\" at \"/d\"");
+    }
+
+    [Fact]
+    public void Shipped_files_that_are_missing_do_not_become_an_empty_volume()
+    {
+        const string WithSettings = "services: {db: {image: a, volumes: ['./conf:/etc/db']}}";
+        var first = Translate(WithSettings, new(null, [], []), ("conf/a.conf", "x")).Has();
+
+        Translate(WithSettings, Applied(first.Text)).Says(MessageKind.Error, "./conf has no files here");
+    }
+
+    [Fact]
+    public void An_external_volume_must_exist()
+    {
+        Translate(External, new(null, [("blog-db", "pg")], [])).Says(MessageKind.Error, "the flock has none of that name");
+        Translate(External, new(null, [("shop-db", "pg")], [])).Has("volume pg at \"/d\" from image");
+    }
+
+    private static StoredData Applied(string list) => new(KhanList.Read(list), [], []);
+
+    private static Translation Translate(string compose, StoredData stored, params (string Name, string Text)[] others)
+    {
+        var files = new MemoryFiles(compose, others);
+        var options = new ComposeOptions([$"{MemoryFiles.Folder}/compose.yaml"]) { Stored = stored };
+        return Translation.Of(ComposeProject.Load(options, files), files);
+    }
+}
