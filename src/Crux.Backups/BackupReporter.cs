@@ -15,4 +15,7 @@ internal sealed partial class BackupReporter(ILoggerFactory loggers)
 
     [LoggerMessage(EventId = 7603, Level = LogLevel.Information, Message = "{Operator} restores the snapshot {Id} as {Owner}.")]
     public partial void Restoring(string @operator, string id, string owner);
+
+    [LoggerMessage(EventId = 7604, Level = LogLevel.Warning, Message = "The restore of {Owner} is not finished, and is tried again. {Reason}")]
+    public partial void Unfinished(string owner, string reason);
 }

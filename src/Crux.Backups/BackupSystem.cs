@@ -76,7 +76,7 @@ public sealed class BackupSystem : INodeSystem, IDisposable
     public void MapPeerServices(IEndpointRouteBuilder routes) => routes.MapGrpcService<BackupPeersService>();
 
     /// <inheritdoc/>
-    public Task RunAsync(CancellationToken stopping) => Task.WhenAll(_local.DiscardLeftoversAsync(stopping), _driver.RunAsync(stopping));
+    public Task RunAsync(CancellationToken stopping) => Task.WhenAll(_local.SettleLeftoversAsync(stopping), _driver.RunAsync(stopping));
 
     /// <inheritdoc/>
     public void Dispose()

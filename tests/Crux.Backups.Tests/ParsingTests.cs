@@ -135,6 +135,20 @@ public sealed class ParsingTests
     [InlineData("volume data\nbefore snapshot \"\"", "needs a program")]
     public void A_wrong_line_says_what_is_wrong(string lines, string expected) => Assert.Contains(expected, Assert.Single(Read(lines).Errors).Message);
 
+    [Theory]
+    [InlineData("", null)]
+    [InlineData("snapshot", true)]
+    [InlineData("at \"/d\" snapshot never", false)]
+    [InlineData("\nsnapshot never", null)]
+    public void A_mount_line_says_whether_snapshots_hold_it(string end, bool? isSaved) =>
+        Assert.Equal(isSaved, Assert.Single(Assert.Single(ReadMount(end).Services).Program.Container.Mounts).IsSaved);
+
+    [Theory]
+    [InlineData("snapshot read-only")]
+    [InlineData("shared snapshot")]
+    public void A_mount_that_is_read_only_or_shared_has_no_snapshots(string end) =>
+        Assert.Contains("can't have snapshots", Assert.Single(ReadMount(end).Errors).Message);
+
     [Fact]
     public void Any_words_give_an_error_or_settings_that_keep_a_snapshot()
     {
@@ -147,6 +161,8 @@ public sealed class ParsingTests
             Assert.True(list.Errors.Count > 0 || list.Services[0].Program.Snapshots is { Keep: 0, Schedule: null } or { Keep: > 0, Schedule: not null });
         }
     }
+
+    private static KhanList ReadMount(string end) => KhanList.Read($"run db1 {{\nimage \"db:1\"\nmount \"/srv/d\" {end}\n}}");
 
     private static KhanList Read(string lines) => KhanList.Read($"run db1 {{\nexec \"/bin/true\"\n{lines}\n}}");
 }

@@ -15,15 +15,15 @@ public sealed class KeptStorageTests
     {
         var line = $"mount \"{source}\" at \"/d\"";
 
-        Translate(Project, Applied($"run shop-db {{ {line} }}")).Has(line);
-        Translate(Project, new(null, [], [("shop-db", source)])).Has(line);
-        Translate(Project, Applied($"run shop-db {{ {line} }}"), ("data/copy", "x")).Has(line);
+        Translate(Project, Applied($"run shop-db {{ {line} }}")).Has($"{line} snapshot");
+        Translate(Project, new(null, [], [("shop-db", source)])).Has($"{line} snapshot");
+        Translate(Project, Applied($"run shop-db {{ {line} }}"), ("data/copy", "x")).Has($"{line} snapshot");
     }
 
     [Fact]
     public void Paths_that_end_alike_keep_their_own_mounts()
     {
-        string[] lines = ["mount \"/old/db/data\" at \"/a\"", "mount \"/old/data\" at \"/b\""];
+        string[] lines = ["mount \"/old/db/data\" at \"/a\" snapshot", "mount \"/old/data\" at \"/b\" snapshot"];
 
         Translate("services: {db: {image: a, volumes: ['./db/data:/a', './data:/b']}}", Applied($"run shop-db {{\n{string.Join('\n', lines)}\n}}"))
             .Has(lines);
@@ -37,7 +37,7 @@ public sealed class KeptStorageTests
 
         Translate(Project, Applied(first.Text), ("data/file", "x")).Has(Line);
         Translate(Project, new(null, [("shop-db", "data")], []), ("data/file", "x")).Has(Line);
-        Translate(Project, new(null, [("blog-db", "data")], []), ("data/file", "x")).Has("mount \"/srv/shop/data\" at \"/d\"");
+        Translate(Project, new(null, [("blog-db", "data")], []), ("data/file", "x")).Has("mount \"/srv/shop/data\" at \"/d\" snapshot");
     }
 
     [Fact]

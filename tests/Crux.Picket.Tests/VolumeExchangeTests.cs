@@ -52,6 +52,24 @@ public sealed class VolumeExchangeTests
         }
     }
 
+    [Fact]
+    public async Task A_committed_copy_outlasts_the_launcher_and_a_discard_and_no_instance_starts_until_it_is_in_place()
+    {
+        await using var lab = await PicketLab.StartAsync();
+        await PrepareAsync(lab);
+
+        await ChangeAsync(lab, VolumeChangeKind.Commit);
+        await lab.KillLauncherAsync();
+        await ChangeAsync(lab, VolumeChangeKind.Discard);
+
+        Assert.Contains("restore of job1.0 is not finished", (await Assert.ThrowsAsync<InstanceRefusedException>(() => ReadAsync(lab))).Message);
+        var undo = new VolumeRun { Owner = Owner, Names = { "data" }, SourceCopy = 7, Command = { "true" } };
+        var volumes = new VolumeStore(LauncherSite.VolumesIn(lab.LauncherFolder));
+        Assert.Contains("at another step", Assert.Throws<InstanceRefusedException>(() => VolumePlaces.Of(undo, volumes)).Message);
+        await ChangeAsync(lab, VolumeChangeKind.Replace);
+        Assert.Equal("new\n", await ReadAsync(lab));
+    }
+
     // Returns the folder of all volumes.
     private static async Task<string> PrepareAsync(PicketLab lab)
     {

@@ -91,6 +91,9 @@ internal sealed class BackupDriver(NodeContext node, TargetStore targets) : IDis
             state.Troubles.Add(StateRules.Trouble("backup-unclaimed", ClaimRules.Unclaimed, ClaimRules.Advice));
         else
             state.Troubles.AddRange(StateRules.TroublesOf(listed, target is not null, state.NowUnixMs));
+        state.Unprotected.AddRange(MountRules.ListUnprotected(catalog).Where(it => Operations.BackupScopes.Matches(query, it.Service)));
+        if (StateRules.TroubleOf(state.Unprotected, target is not null) is { } unprotected)
+            state.Troubles.Add(unprotected);
         if (target is null || query.Horde.Length > 0)
             return state;
         state.VerifiedUnixMs = parts.GetValueOrDefault(BackupKeys.Verify)?.SuccessUnixMs ?? 0;

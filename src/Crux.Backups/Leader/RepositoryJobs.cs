@@ -135,7 +135,7 @@ internal sealed class RepositoryJobs(
 
     private async Task MatchAsync(SnapshotList inventory, CancellationToken cancellationToken)
     {
-        var owners = SiteSubjects.BindingsOf(await new IntentReader(node).ReadAsync(cancellationToken)).Select(it => it.Id.Owner);
+        var owners = SiteSubjects.AllBindingsOf(await new IntentReader(node).ReadAsync(cancellationToken)).Select(it => it.Id.Owner);
         await parts.MatchAsync(owners.Distinct().Append(BackupKeys.Site), inventory, cancellationToken);
     }
 

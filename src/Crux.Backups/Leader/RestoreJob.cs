@@ -3,7 +3,9 @@ using Crux.Backups.Rules;
 using Crux.Backups.Volumes;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
+using Crux.Khan.Model;
 using Crux.Node.Systems;
+using Crux.Picket;
 using Crux.Placement.Operations;
 using Crux.Scheduling.Volumes;
 using Crux.Store;
@@ -28,7 +30,7 @@ internal sealed class RestoreJob(NodeContext node, TargetStore targets, PartStor
         await using var session = await nodes.OpenAsync(restic, mayAdd: false, cancellationToken);
         var inventory = await restic.ListAsync(cancellationToken);
         var snapshot = RestoreOrders.Find(inventory, order);
-        await DemandReplaceableAsync(await _reader.ReadAsync(cancellationToken), order, snapshot, to, cancellationToken);
+        await DemandReplaceableAsync(await _reader.ReadCatalogAsync(cancellationToken), order, snapshot, to, cancellationToken);
         var rawLinks = ByteString.CopyFrom(await restic.ReadRawLinksAsync(snapshot, cancellationToken));
         var request = new VolumeJob { Restore = job.Restore, Restored = snapshot, RawLinks = rawLinks };
         var result = await nodes.RunAsync(session, to, request, tell, cancellationToken);
@@ -39,46 +41,85 @@ internal sealed class RestoreJob(NodeContext node, TargetStore targets, PartStor
 
     // The new node checks its own copy. This is about one on another node, which would no longer count.
     private async Task DemandReplaceableAsync(
-        IntentSnapshot intent, RestoreOrder order, Snapshot snapshot, Member to, CancellationToken cancellationToken)
+        Catalog catalog, RestoreOrder order, Snapshot snapshot, Member to, CancellationToken cancellationToken)
     {
+        var intent = catalog.Intent;
         if (intent.Moves.GetValueOrDefault(order.Owner)?.IsUnderWay() == true && !order.IsLost)
             throw new BackupException($"The volumes of {order.Owner} are moving. Wait for that, or cancel it with 'crux volume move'.");
-        foreach (var binding in SiteSubjects.BindingsOf(intent, order.Owner).Select(it => it.Binding).DistinctBy(VolumeBook.NodeOf))
+        var restored = MountRules.Match(catalog, order.Owner, snapshot.Volumes).Values.Select(mount => mount.Source);
+        foreach (var ofNode in BindingsInUse(catalog, order.Owner).Select(it => it.Binding).GroupBy(VolumeBook.NodeOf))
         {
-            if (VolumeBook.NodeOf(binding) == to.Id)
+            if (ofNode.Key == to.Id)
                 continue;
-            var present = JobCalls.FindLive(node, VolumeBook.NodeOf(binding)) is { } home
-                ? await new BackupPeers.BackupPeersClient(node.Peers.Connect(home))
-                    .InspectAsync(new() { Subject = order.Owner }, deadline: DateTime.UtcNow + InspectLimit, cancellationToken: cancellationToken)
-                : null;
-            if (RestoreRules.FindRefusal(order, binding.Node, present, snapshot.Volumes) is { } refusal)
+            var name = ofNode.First().Node;
+            var paths = ofNode.Where(it => it is { Created: true, Path.Length: > 0 }).Select(it => it.Path).ToList();
+            var present = JobCalls.FindLive(node, ofNode.Key) is { } home ? await InspectAsync(home, paths) : null;
+            present?.FilledPaths.AddRange(paths);
+            if (RestoreRules.FindRefusal(order, name, present, snapshot.Volumes) is { } refusal)
                 throw new BackupException(refusal);
+            if (present is not null && paths.Except(restored).FirstOrDefault() is { } left)
+                throw new BackupException($"The snapshot lacks {left}, so the instance would lose what {name} has there. Restore it on {name}.");
         }
+
+        async Task<LocalVolumes> InspectAsync(Member home, List<string> paths) =>
+            await new BackupPeers.BackupPeersClient(node.Peers.Connect(home)).InspectAsync(
+                new() { Subject = order.Owner, Paths = { paths } }, deadline: DateTime.UtcNow + InspectLimit, cancellationToken: cancellationToken);
+    }
+
+    // A mount keeps its binding when the service no longer has it.
+    private static IEnumerable<(VolumeId Id, VolumeBinding Binding)> BindingsInUse(Catalog catalog, string owner)
+    {
+        var listed = SiteSubjects.ServiceOf(catalog, owner) is { } service ? catalog.Intent.BindingMountsOf(service) : null;
+        var mounts = MountRules.BindingsOf(catalog.Intent, owner).Where(it => listed?.Exists(mount => mount.Name == it.Id.Name) != false);
+        return SiteSubjects.BindingsOf(catalog.Intent, owner).Concat(mounts);
+    }
+
+    // Returns the writes that bind the instance to the node that has got the snapshot, and what the operator should know of them.
+    private static (List<InfoWrite> Writes, List<string> Warnings) Bind(Catalog catalog, RestoreOrder order, Snapshot snapshot, Member to)
+    {
+        var owner = order.Owner;
+        var binding = new VolumeBinding { Version = VolumeBook.Version, NodeId = order.NodeId, Node = to.Name, Created = true };
+        var mounts = MountRules.Match(catalog, owner, snapshot.Volumes);
+        var volumes = snapshot.Volumes.Except(mounts.Keys).ToList();
+        var lacking = SiteSubjects.BindingsOf(catalog.Intent, owner).Select(it => it.Id.Name).Except(volumes).ToList();
+        var stranded = BindingsInUse(catalog, owner)
+            .Where(it => it.Binding.Path.Length > 0 && it.Binding.NodeId != order.NodeId && mounts.Values.All(mount => mount.Name != it.Id.Name))
+            .ToList();
+        List<InfoWrite> writes =
+        [
+            .. volumes.Select(name => new InfoWrite($"{IntentKeys.Volumes}{owner}.{name}", binding.ToByteArray())),
+            .. lacking.Select(name => new InfoWrite($"{IntentKeys.Volumes}{owner}.{name}", null)),
+            .. mounts.Values.Select(mount =>
+                new InfoWrite($"{IntentKeys.Mounts}{owner}.{mount.Name}", new VolumeBinding(binding) { Path = mount.Source }.ToByteArray())),
+            .. stranded.Select(it => new InfoWrite(IntentKeys.Mounts + it.Id, null)),
+            new(IntentKeys.Moves + owner, null),
+        ];
+        List<string> warnings =
+        [
+            .. lacking.Select(name => $"The snapshot lacks {owner}.{name}, so that volume starts empty."),
+            .. stranded.Select(it => $"The snapshot lacks {it.Binding.Path}, so the instance gets whatever {to.Name} has there."),
+            .. volumes.Where(MountLine.IsName).Select(name => $"{owner} has no such mount, so {name} is now a volume of that name."),
+        ];
+        return (writes, warnings);
     }
 
     // Only now that the data is in place: an instance starts as soon as its binding names a node that has the volumes.
     private async Task BindAsync(RestoreOrder order, Snapshot snapshot, Member to, JobNews result, CancellationToken cancellationToken)
     {
-        var binding = new VolumeBinding { Version = VolumeBook.Version, NodeId = order.NodeId, Node = to.Name, Created = true }.ToByteArray();
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             // The old node may have returned meanwhile.
-            var intent = await _reader.ReadAsync(cancellationToken);
-            await DemandReplaceableAsync(intent, order, snapshot, to, cancellationToken);
-            var bound = SiteSubjects.BindingsOf(intent, order.Owner).ToList();
-            var lacking = bound.Select(it => it.Id.Name).Except(snapshot.Volumes).ToList();
-            List<InfoWrite> writes =
-            [
-                .. snapshot.Volumes.Select(name => new InfoWrite($"{IntentKeys.Volumes}{order.Owner}.{name}", binding)),
-                .. lacking.Select(name => new InfoWrite($"{IntentKeys.Volumes}{order.Owner}.{name}", null)),
-                new(IntentKeys.Moves + order.Owner, null),
-            ];
+            var catalog = await _reader.ReadCatalogAsync(cancellationToken);
+            var intent = catalog.Intent;
+            await DemandReplaceableAsync(catalog, order, snapshot, to, cancellationToken);
+            var bound = BindingsInUse(catalog, order.Owner).ToList();
+            var (writes, warnings) = Bind(catalog, order, snapshot, to);
             var unchanged = writes.ConvertAll(write => new InfoCondition(write.Key, intent.RevisionOf(write.Key)));
             // So that a write which proctor has prepared from the old bindings fails.
             writes.Add(new(IntentKeys.RolloutsLock, []));
             if (!(await node.Get<IGroupInfo>().CommitAsync(new(unchanged, writes), cancellationToken)).Succeeded)
                 continue;
-            result.Warnings.AddRange(lacking.Select(name => $"The snapshot lacks {order.Owner}.{name}, so that volume starts empty."));
+            result.Warnings.AddRange(warnings);
             if (bound.Exists(it => VolumeBook.NodeOf(it.Binding) != to.Id && JobCalls.FindLive(node, VolumeBook.NodeOf(it.Binding)) is not null))
                 result.Warnings.Add($"Any earlier data stays on {bound[0].Binding.Node} as an orphan. See 'crux volume ls'.");
             return;

@@ -19,9 +19,12 @@ internal sealed class SnapshotJob(
 
     public async Task<JobNews> RunAsync(string subject, SnapshotCause cause, CancellationToken cancellationToken)
     {
-        var bindings = SiteSubjects.BindingsOf(await new IntentReader(node).ReadAsync(cancellationToken), subject).ToList();
+        var catalog = await new IntentReader(node).ReadCatalogAsync(cancellationToken);
+        var saved = MountRules.SavedOf(catalog, subject);
+        var mounts = MountRules.BindingsOf(catalog.Intent, subject).Where(it => saved.ContainsKey(it.Id.Name));
+        var bindings = SiteSubjects.BindingsOf(catalog.Intent, subject).Concat(mounts).ToList();
         if (subject != BackupKeys.Site && bindings.Count == 0)
-            throw new BackupException($"{subject} has no volume. 'crux volume ls' lists them.");
+            throw new BackupException($"{subject} has no volume, and no mount whose line says 'snapshot'. See 'crux volume ls'.");
         var target = (await parts.ReadAsync(cancellationToken)).Target ?? throw new BackupException(TargetStore.NoTarget);
         var flock = await targets.GetFlockAsync(cancellationToken);
         // Here too, so that the refusal is not recorded as a failed backup.

@@ -52,7 +52,7 @@ internal sealed class BackupPeersService(NodeContext node, TargetStore targets, 
     }
 
     public override Task<LocalVolumes> Inspect(BackupQuery request, ServerCallContext context) =>
-        JobCalls.RefuseFailuresAsync(() => local.InspectAsync(request.Subject, context.CancellationToken));
+        JobCalls.RefuseFailuresAsync(() => local.InspectAsync(new(request.Subject, request.Paths), context.CancellationToken));
 
     public override Task RunHere(BackupJob request, IServerStreamWriter<JobNews> responseStream, ServerCallContext context)
     {

@@ -9,8 +9,11 @@ internal static class RestoreRules
     public static string? FindRefusal(RestoreOrder order, string node, LocalVolumes? present, IEnumerable<string> restored) => present switch
     {
         null when order.IsLost => null,
-        null => $"The volumes of {order.Owner} are on {node}, which is away. If that node is gone for good, add --lost.",
-        { InUse: true } => $"An instance uses the volumes of {order.Owner} on {node}. Stop it first, or restore under another name with --as.",
+        null => $"The data of {order.Owner} is on {node}, which is away. If that node is gone for good, add --lost.",
+        { InUse: true } => $"An instance uses the data of {order.Owner} on {node}. Stop it first, or restore under another name with --as.",
+        { FilledPaths: [_, ..] } when !order.Overwrites =>
+            $"{node} has data of {order.Owner} in {string.Join(" and ", present.FilledPaths)}. "
+            + "Add --overwrite to replace all of it, or restore under another name with --as.",
         { Names.Count: 0 } => null,
         _ when !order.Overwrites => $"{node} has data of {order.Owner}. Add --overwrite to replace it, or restore under another name with --as.",
         _ when present.Names.Except(restored).FirstOrDefault() is { } other =>

@@ -1,4 +1,5 @@
 using Crux.Intent;
+using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
 using Crux.Picket;
@@ -13,14 +14,22 @@ internal static class SiteSubjects
     public static List<Subject> Of(Catalog catalog, Target? target)
     {
         var subjects = new List<Subject>();
-        foreach (var volumes in BindingsOf(catalog.Intent).Where(it => it.Binding.Created).GroupBy(it => it.Id.Owner))
+        var volumes = BindingsOf(catalog.Intent).Where(it => it.Binding.Created).ToLookup(it => it.Id.Owner);
+        var mounts = MountRules.BindingsOf(catalog.Intent).Where(it => it.Binding.Created).ToLookup(it => it.Id.Owner);
+        foreach (var owner in volumes.Concat(mounts).Select(group => group.Key).Distinct())
         {
-            var settings = SettingsOf(catalog, volumes.Key);
-            subjects.Add(new(volumes.Key, settings is null ? SnapshotSettings.Default : Complete(settings, target))
+            var settings = SettingsOf(catalog, owner);
+            var saved = MountRules.SavedOf(catalog, owner);
+            // Without a list, any of the mounts may have snapshots that a restore asks for.
+            var held = volumes[owner].Concat(mounts[owner].Where(it => settings is null || saved.ContainsKey(it.Id.Name))).ToList();
+            if (held is not [var (_, first), ..])
+                continue;
+
+            subjects.Add(new(owner, settings is null ? SnapshotSettings.Default : Complete(settings, target))
             {
-                Volumes = [.. volumes.Select(it => it.Id.Name)],
-                NodeId = VolumeBook.NodeOf(volumes.First().Binding),
-                Node = volumes.First().Binding.Node,
+                Volumes = [.. held.Select(it => it.Id.Name)],
+                NodeId = VolumeBook.NodeOf(first),
+                Node = first.Node,
                 IsListed = settings is not null,
             });
         }
@@ -36,12 +45,23 @@ internal static class SiteSubjects
             : settings with { Schedule = new(target.Schedule, target.Zone), Keep = target.Keep };
 
     /// <summary>Null unless a list with a valid signature has the instance's service.</summary>
-    public static SnapshotSettings? SettingsOf(Catalog catalog, string owner) =>
-        catalog.Services.GetValueOrDefault(owner[..Math.Max(0, owner.LastIndexOf('.'))])?.Effective?.Statement.Program.Snapshots;
+    public static ListedService? ServiceOf(Catalog catalog, string owner) =>
+        catalog.Services.GetValueOrDefault(owner[..Math.Max(0, owner.LastIndexOf('.'))])?.Effective;
 
-    public static IEnumerable<(VolumeId Id, VolumeBinding Binding)> BindingsOf(IntentSnapshot intent, string? owner = null)
+    public static SnapshotSettings? SettingsOf(Catalog catalog, string owner) => ServiceOf(catalog, owner)?.Statement.Program.Snapshots;
+
+    /// <summary>Those of volumes.</summary>
+    public static IEnumerable<(VolumeId Id, VolumeBinding Binding)> BindingsOf(IntentSnapshot intent, string? owner = null) =>
+        Parse(intent.Volumes, owner);
+
+    /// <summary>Those of volumes, and then those of mounts.</summary>
+    public static IEnumerable<(VolumeId Id, VolumeBinding Binding)> AllBindingsOf(IntentSnapshot intent, string? owner = null) =>
+        BindingsOf(intent, owner).Concat(MountRules.BindingsOf(intent, owner));
+
+    /// <param name="owner">Null for all.</param>
+    public static IEnumerable<(VolumeId Id, VolumeBinding Binding)> Parse(IReadOnlyDictionary<string, VolumeBinding> bindings, string? owner)
     {
-        foreach (var (name, binding) in intent.Volumes)
+        foreach (var (name, binding) in bindings)
         {
             if (VolumeId.TryParse(name, out var id) && id.Owner == (owner ?? id.Owner))
                 yield return (id, binding);

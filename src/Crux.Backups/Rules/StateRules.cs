@@ -51,10 +51,23 @@ internal static class StateRules
         }
     }
 
+    /// <summary>Without a target, it is only a hint.</summary>
+    public static BackupTrouble? TroubleOf(IReadOnlyCollection<UnprotectedMount> mounts, bool hasTarget)
+    {
+        const string Advice = "End its 'mount' line with 'snapshot' or 'snapshot never'; in a Compose file, give the entry "
+            + "'x-crux: snapshot' or 'x-crux: no-snapshot'. Crux can't save a shared mount, or one of a service with 'on'.";
+        var names = Brief([.. mounts.Select(it => $"{it.Path} of {it.Service}")]);
+        return mounts.Count == 0
+            ? null
+            : new(Trouble("backup-unprotected", $"These writable mounts are unprotected: {names}.", Advice)) { IsHint = !hasTarget };
+    }
+
     public static BackupTrouble Trouble(string code, string text, string advice) => new() { Code = code, Text = text, Advice = advice };
 
-    private static string NamesOf(List<PartState> parts) => string.Join(", ", parts.Take(MaxNamed).Select(part => part.Subject))
-        + (parts.Count > MaxNamed ? $" and {parts.Count - MaxNamed} more" : "");
+    private static string NamesOf(List<PartState> parts) => Brief(parts.ConvertAll(part => part.Subject));
+
+    private static string Brief(List<string> names) =>
+        string.Join(", ", names.Take(MaxNamed)) + (names.Count > MaxNamed ? $" and {names.Count - MaxNamed} more" : "");
 
     private static string Age(long ms) => TimeSpan.FromMilliseconds(Math.Max(0, ms)) switch
     {

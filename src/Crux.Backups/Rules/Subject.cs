@@ -2,7 +2,7 @@ using Crux.Khan.Model;
 
 namespace Crux.Backups.Rules;
 
-/// <summary>Something that can be backed up: the site, or the volumes of one instance.</summary>
+/// <summary>Something that can be backed up: the site, or the volumes and mounts of one instance.</summary>
 internal sealed record Subject(string Name, SnapshotSettings Settings)
 {
     public IReadOnlyList<string> Volumes { get; init; } = [];

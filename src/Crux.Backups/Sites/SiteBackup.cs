@@ -25,7 +25,7 @@ public sealed class SiteBackup
         [IntentKeys.Nodes, IntentKeys.Drains, IntentKeys.Moves, IntentKeys.NodeHold, BackupKeys.Parts, BackupKeys.Restored, .. OfMachines];
 
     private static readonly string[] OfUse =
-        [IntentKeys.Lists, IntentKeys.Volumes, IntentKeys.Muster, "crux/manifests/", "crux/s3/", "crux/horde", "crux/apps/", "crux/ingress/given/"];
+        [IntentKeys.Lists, IntentKeys.Volumes, IntentKeys.Mounts, IntentKeys.Muster, "crux/manifests/", "crux/s3/", "crux/horde", "crux/apps/", "crux/ingress/given/"];
 
     private readonly IntentSnapshot _intent;
 
@@ -57,7 +57,7 @@ public sealed class SiteBackup
 
     /// <summary>The instances that had data, each with the name of its node.</summary>
     public IEnumerable<(string Owner, string Node)> Owners =>
-        SiteSubjects.BindingsOf(_intent).Where(it => it.Binding.Created).Select(it => (it.Id.Owner, it.Binding.Node)).DistinctBy(it => it.Owner);
+        SiteSubjects.AllBindingsOf(_intent).Where(it => it.Binding.Created).Select(it => (it.Id.Owner, it.Binding.Node)).DistinctBy(it => it.Owner);
 
     /// <summary>The target that it was written to; null if it does not say. Its signature is not checked.</summary>
     public Target? Target =>

@@ -22,10 +22,11 @@ internal sealed class Freezer(SnapshotAccess access, ConfinedShell volumes, Time
     public async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> pass, CancellationToken cancellationToken)
     {
         tell(new() { Step = "Freezing the instance for the last pass", HasFrozen = true });
+        var storage = new StorageUse(volumes.Volumes.Owner, [.. volumes.Volumes.Mounts.Values]);
         var began = volumes.Time.GetTimestamp();
         try
         {
-            var result = await access.WhileFrozenAsync(volumes.Volumes.Owner, limit, PassAndSurveyAsync, cancellationToken);
+            var result = await access.WhileFrozenAsync(storage, limit, PassAndSurveyAsync, cancellationToken);
             Duration = volumes.Time.GetElapsedTime(began);
             return result;
         }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Crux.Node.Systems;
 using Crux.Picket;
 using Crux.Picket.Volumes;
 
@@ -6,7 +7,7 @@ namespace Crux.Backups.Volumes;
 
 /// <summary>The incoming copies of this node's restores and snapshots. None outlasts its job for long.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class IncomingCopies(PicketSystem picket)
+internal sealed class IncomingCopies(NodeContext node, PicketSystem picket)
 {
     private static readonly TimeSpan DiscardLimit = TimeSpan.FromSeconds(5), LookPeriod = TimeSpan.FromSeconds(10);
 
@@ -25,20 +26,41 @@ internal sealed class IncomingCopies(PicketSystem picket)
         }
         finally
         {
-            await TryDiscardAsync(copy);
+            // A copy with mounts may have left files in them, or be committed. Only the launcher's list tells, so it is settled as a leftover.
+            if (copy.Mounts.Count == 0)
+                await TryDiscardAsync(copy);
             _own.TryRemove(copy.Id, out _);
         }
     }
 
-    /// <summary>Deletes what jobs have left behind when a daemon or a launcher ended.</summary>
-    public async Task DiscardLeftoversAsync(TimeProvider time, CancellationToken stopping)
+    /// <summary>Deletes what jobs have left behind when a daemon or a launcher ended, and finishes the restores that were committed.</summary>
+    public async Task SettleLeftoversAsync(CancellationToken stopping)
     {
         await picket.Link.WhenAsync(1, stopping);
-        for (; ; await Task.Delay(LookPeriod, time, stopping))
+        for (; ; await Task.Delay(LookPeriod, node.Clock.Time, stopping))
         {
             foreach (var copy in new SnapshotAccess(picket).Restores.Where(copy => !_own.ContainsKey(copy.Id)).ToList())
-                await TryDiscardAsync(new() { Owner = copy.Owner, Id = copy.Id });
+                await SettleAsync(copy, stopping);
         }
+    }
+
+    private async Task SettleAsync(IncomingCopy copy, CancellationToken stopping)
+    {
+        var shell = new ConfinedShell(new(picket), new() { Owner = copy.Owner }, node.Clock.Time, node.Facts.Name);
+        var mounts = new MountRestorer(shell, copy.Id, copy.Mounts);
+        try
+        {
+            if (copy.Committed)
+                await mounts.FinishAsync(stopping);
+            else if (copy.Complete)
+                await mounts.AbortAsync(stopping);
+        }
+        catch (Exception problem) when (JobCalls.IsExpected(problem) && !stopping.IsCancellationRequested)
+        {
+            if (copy.Committed)
+                new BackupReporter(node.Loggers).Unfinished(copy.Owner, problem.Message);
+        }
+        await TryDiscardAsync(new() { Owner = copy.Owner, Id = copy.Id });
     }
 
     private async Task TryDiscardAsync(VolumeChange copy)

@@ -5,6 +5,7 @@ using Crux.Khan.Model;
 using Crux.Node.Systems;
 using Crux.Picket;
 using Crux.Picket.Disks;
+using Crux.Picket.Launching;
 using Crux.Picket.Linux;
 using Crux.Picket.Volumes;
 using Crux.Placement.Dean;
@@ -20,18 +21,18 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
     private static readonly TimeSpan OrderLimit = TimeSpan.FromMinutes(15);
 
     private readonly ConcurrentDictionary<string, bool> _busy = [];
-    private readonly IncomingCopies? _copies = node.Get<IPicket>() is PicketSystem picket ? new(picket) : null;
+    private readonly IncomingCopies? _copies = node.Get<IPicket>() is PicketSystem picket ? new(node, picket) : null;
 
     /// <summary>Whether a confined restic may be running.</summary>
     public bool IsBusy => !_busy.IsEmpty;
 
     private PicketSystem Picket => node.Get<IPicket>() as PicketSystem ?? throw new BackupException($"{node.Facts.Name} has no volumes.");
 
-    public async Task<LocalVolumes> InspectAsync(string owner, CancellationToken cancellationToken)
+    public async Task<LocalVolumes> InspectAsync(StorageUse storage, CancellationToken cancellationToken)
     {
         Picket.Link.Demand();
         await Picket.Link.WhenAsync(1, cancellationToken);
-        return new() { Names = { VolumesOf(owner).Select(it => it.Name) }, InUse = new SnapshotAccess(Picket).IsInUse(owner) };
+        return new() { Names = { VolumesOf(storage.Owner).Select(it => it.Name) }, InUse = new SnapshotAccess(Picket).IsInUse(storage) };
     }
 
     public async Task<JobNews> RunAsync(NodeId caller, VolumeJob job, Action<JobNews> tell, CancellationToken cancellationToken)
@@ -52,20 +53,22 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
             : await AloneAsync(job.Snapshot, () => SnapshotAsync(restic, job.Snapshot, tell, cancellationToken));
     }
 
-    public Task DiscardLeftoversAsync(CancellationToken stopping) =>
-        _copies?.DiscardLeftoversAsync(node.Clock.Time, stopping) ?? Task.CompletedTask;
+    public Task SettleLeftoversAsync(CancellationToken stopping) => _copies?.SettleLeftoversAsync(stopping) ?? Task.CompletedTask;
 
     private async Task<JobNews> SnapshotAsync(ConfinedRestic restic, string owner, Action<JobNews> tell, CancellationToken cancellationToken)
     {
-        var names = (await InspectAsync(owner, cancellationToken)).Names;
+        var names = (await InspectAsync(new(owner, []), cancellationToken)).Names;
         // From the signed list, and not from the leader: it may name a command.
         var catalog = await new IntentReader(node).ReadCatalogAsync(cancellationToken);
         var bound = SiteSubjects.BindingsOf(catalog.Intent, owner).Where(it => it.Binding.Created).Select(it => it.Id.Name).ToList();
-        if (bound.Count == 0 || bound.Except(names).Any() || VolumesOf(owner).Any(it => it.IsSealed))
+        var mounts = MountRules.SavedOf(catalog, owner);
+        DemandMountSupport(mounts);
+        if (bound.Count + mounts.Count == 0 || bound.Except(names).Any() || VolumesOf(owner).Any(it => it.IsSealed))
             throw new BackupException($"A volume of {owner} is missing on {node.Facts.Name}, or is moving. See 'crux volume ls'.");
 
         var settings = SiteSubjects.SettingsOf(catalog, owner) ?? SnapshotSettings.Default;
-        var taker = new SnapshotTaker(Picket, _copies!, restic, ShellOn(new() { Owner = owner, Names = { names } }), tell);
+        var volumes = ShellOn(new() { Owner = owner, Names = { names.Union(mounts.Keys) }, Mounts = { mounts } });
+        var taker = new SnapshotTaker(Picket, _copies!, restic, volumes, tell);
         return await taker.TakeAsync(settings, await targets.GetFlockAsync(cancellationToken), cancellationToken);
     }
 
@@ -82,38 +85,25 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
 
         return await AloneAsync(order.Owner, async () =>
         {
-            await DemandReplaceableAsync(order, snapshot, cancellationToken);
+            var mounts = MountRules.DestinationsOf(await new IntentReader(node).ReadCatalogAsync(cancellationToken), order, snapshot.Volumes);
+            DemandMountSupport(mounts);
+            var volumes = ShellOn(new() { Owner = order.Owner, Names = { snapshot.Volumes } }) with { Bytes = snapshot.Bytes };
+            var restore = new LocalRestore(order, volumes, mounts, InspectAsync);
+            await restore.DemandAllowedAsync(cancellationToken);
             await RestoreOrders.AuditAsync(node, job.Restore.Memory, signer, cancellationToken);
+
             tell(new() { Step = $"{BackupKeys.RestoringStep} {DiskText.Size(snapshot.Bytes)} on {node.Facts.Name}" });
-            return await WriteAsync(restic, order, job, cancellationToken);
+            var writesHoles = await ConfinedRestic.WritesHolesAsync(node.Facts.Name, cancellationToken);
+            return await restore.RunAsync(_copies!, new(restic, job, writesHoles), cancellationToken);
         });
-    }
-
-    // The present data stays as it is until the copy is complete and verified.
-    private async Task<JobNews> WriteAsync(ConfinedRestic restic, RestoreOrder order, VolumeJob job, CancellationToken cancellationToken)
-    {
-        var names = job.Restored.Volumes;
-        var volumes = ShellOn(new() { Owner = order.Owner, Names = { names } });
-        var restorer = new SnapshotRestorer(restic, job, await ConfinedRestic.WritesHolesAsync(node.Facts.Name, cancellationToken));
-        return await _copies!.UseAsync(new() { Owner = order.Owner, Names = { names }, Bytes = restorer.Bytes }, FillAsync, cancellationToken);
-
-        async Task<JobNews> FillAsync(VolumeChange copy)
-        {
-            var result = await restorer.FillAsync(volumes, copy, cancellationToken);
-            await DemandReplaceableAsync(order, job.Restored, cancellationToken);
-            var last = order.Overwrites ? VolumeChangeKind.Replace : VolumeChangeKind.Activate;
-            await volumes.ChangeAsync(new(copy) { Kind = last }, cancellationToken);
-            return result;
-        }
     }
 
     private ConfinedShell ShellOn(VolumeRun volumes) => new(new(Picket), volumes, node.Clock.Time, node.Facts.Name);
 
-    private async Task DemandReplaceableAsync(RestoreOrder order, Snapshot snapshot, CancellationToken cancellationToken)
+    private void DemandMountSupport(Dictionary<string, string> mounts)
     {
-        var present = await InspectAsync(order.Owner, cancellationToken);
-        if (RestoreRules.FindRefusal(order, node.Facts.Name, present, snapshot.Volumes) is { } refusal)
-            throw new BackupException(refusal);
+        if (mounts.Count > 0 && new SnapshotAccess(Picket).LacksMounts)
+            throw new BackupException($"Mounts need a newer launcher than that of {node.Facts.Name}. Run 'systemctl restart fulcrum-launcher' there.");
     }
 
     private void DemandTools()

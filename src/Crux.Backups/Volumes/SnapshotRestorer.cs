@@ -13,7 +13,7 @@ internal sealed class SnapshotRestorer(ConfinedRestic restic, VolumeJob job, boo
     /// <summary>Returns the result of the restore. The copy is on disk then.</summary>
     public async Task<JobNews> FillAsync(ConfinedShell volumes, VolumeChange copy, CancellationToken cancellationToken)
     {
-        var target = volumes.On(copy) with { Bytes = _snapshot.Bytes };
+        var target = volumes.On(copy);
         await restic.RestoreAsync(target, _snapshot.Id, writesHoles, cancellationToken);
         // If this fails, the survey shows it.
         if (!job.RawLinks.IsEmpty)

@@ -79,6 +79,8 @@ internal static class BackupCommand
         failures.ForEach(client.Run.Warn);
         if (state.Parts.Where(part => part.State != PartStates.Unwanted && part.Schedule.Length == 0).Select(it => it.Subject).ToList() is [_, ..] left)
             client.Run.Warn($"Left out, because no list has their services: {Files.FilesCommand.Brief(left)}. 'crux volume snapshot' takes one.");
+        if (state.Unprotected.Count > 0)
+            client.Run.Warn($"Unprotected: {Files.FilesCommand.Brief([.. state.Unprotected.Select(it => it.Path)])}. See 'crux backup status'.");
         return failures.Count == 0 && taken.TrueForAll(it => it.MissingFiles == 0) ? ExitCode.Ok : ExitCode.No;
     }
 

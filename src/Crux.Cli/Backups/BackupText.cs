@@ -64,7 +64,9 @@ internal static class BackupText
                 $"{part.Count}",
                 part.Schedule.Length == 0 ? "-" : part.Schedule);
         }
-        if (state.Parts.Count > 0)
+        foreach (var mount in state.Unprotected)
+            table.Add(new Cell($"{mount.Service} {mount.Path}", Tone.Strong), new Cell("unprotected", Tone.Warn), "none", "-", "-", "0", "-");
+        if (state.Parts.Count + state.Unprotected.Count > 0)
             table.Write(terminal);
     }
 

@@ -25,7 +25,8 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
     private long _bytesLeft = MaxListBytes;
 
     /// <summary>What the entry's <c>x-crux</c> asks for; null if it has none.</summary>
-    public static string? ChoiceOf(VolumeUse use) => use.At["x-crux"]?.Text is "volume" or "files" or "mount" or "shared" ? use.At["x-crux"]!.Text : null;
+    public static string? ChoiceOf(VolumeUse use) =>
+        use.At["x-crux"]?.Text is "volume" or "files" or "mount" or "shared" or "snapshot" or "no-snapshot" ? use.At["x-crux"]!.Text : null;
 
     /// <summary>Null for bytes that are not UTF-8 text.</summary>
     public static string? TextOf(byte[] bytes) => System.Text.Unicode.Utf8.IsValid(bytes) && !bytes.Contains((byte)0) ? Encoding.UTF8.GetString(bytes) : null;
@@ -49,10 +50,10 @@ internal sealed class ShippedFiles(ComposeProject project, IProjectFiles files)
     public string? TryShip(VolumeUse use)
     {
         if (use.At["x-crux"] is { } choice && ChoiceOf(use) is null)
-            throw choice.Wrong("x-crux", "volume, files, mount or shared");
+            throw choice.Wrong("x-crux", "volume, files, mount, shared, snapshot or no-snapshot");
         if (files.Find(use.Source) is not { } entry)
             return "does not exist here";
-        if (ChoiceOf(use) is "mount" or "shared")
+        if (ChoiceOf(use) is not (null or "volume" or "files"))
             return $"has 'x-crux: {ChoiceOf(use)}'";
         var isReadOnly = use.IsReadOnly || ChoiceOf(use) == "files";
         var isData = entry.IsFolder ? !ConfigurationPlace.IsMatch(use.Target) : entry.SizeBytes == 0 || DataFile.IsMatch(use.Source);

@@ -88,6 +88,8 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
         var statement = use.Service;
         if (own.Find(other => other.Volume == use.Volume) != use)
             throw new ComposeException(use.At.Place, "volume mounted twice", "A service can mount a volume at one path only. Use two volumes, or a link in the image.");
+        if (ShippedFiles.ChoiceOf(use) == "no-snapshot")
+            throw new ComposeException(use.At.Place, "volume without snapshots", "A snapshot holds all volumes of a service. For none, give the service: x-crux: [snapshot never]");
         if (use.Relative is not null)
             statement.Note(use.At, "bind as volume", $"{use.Relative} is a volume on a node, because it held no files when the project was first applied.");
         var owner = statement.Main is { } main ? $" of {main.Api}" : "";
@@ -117,8 +119,15 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
     {
         var (path, access) = (KhanText.Quote(use.Source), use.IsReadOnly ? " read-only" : "");
         ContainerTranslator.AskConsent(use.Service, use.At, $"mount {path}{access}");
-        var sharing = ShippedFiles.ChoiceOf(use) == "shared" ? " shared" : "";
-        use.Service.Add(use.At, $"mount {path} at {KhanText.Quote(use.Target)}{access}{sharing}");
+        var handling = ShippedFiles.ChoiceOf(use) switch
+        {
+            "shared" => " shared",
+            "no-snapshot" => " snapshot never",
+            // A folder of the project holds its data. An absolute path may be terabytes of films, or a socket.
+            var choice when !use.IsReadOnly && (choice == "snapshot" || use.Relative is not null) => " snapshot",
+            _ => "",
+        };
+        use.Service.Add(use.At, $"mount {path} at {KhanText.Quote(use.Target)}{access}{handling}");
     }
 
     private static bool IsWithin(string inner, string outer) => inner.StartsWith($"{outer}/", StringComparison.Ordinal);

@@ -14,6 +14,9 @@ public sealed record MountLine(string Source, string Target, bool IsReadOnly)
     /// <summary>Whether the path is the same on every node, and safe for several writers.</summary>
     public bool IsShared { get; init; }
 
+    /// <summary>Whether the instance's snapshots hold it: <c>snapshot</c> or <c>snapshot never</c>; null if the line does not say.</summary>
+    public bool? IsSaved { get; init; }
+
     /// <summary>Whether the program may keep data there that only this node has.</summary>
     public bool IsStorage => !IsReadOnly && !IsShared;
 
@@ -28,6 +31,14 @@ public sealed record MountLine(string Source, string Target, bool IsReadOnly)
             return label.Length > 0 ? $"mount-{label}-{hash}" : $"mount-{hash}";
         }
     }
+
+    /// <summary>Whether a <see cref="Name"/> is that of a source with the same last part, as after a project has moved.</summary>
+    public bool ResemblesName(string name) =>
+        name.Length == Name.Length && name.StartsWith(Name[..^(2 * HashBytes)], StringComparison.Ordinal);
+
+    /// <summary>Whether a name has the form of a <see cref="Name"/>.</summary>
+    public static bool IsName(string name) =>
+        name.StartsWith("mount-", StringComparison.Ordinal) && name.Split('-')[^1] is { Length: 2 * HashBytes } hash && hash.All(char.IsAsciiHexDigitLower);
 
     /// <summary>Whether two absolute paths are the same, or one is below the other.</summary>
     public static bool Overlap(string one, string other) =>

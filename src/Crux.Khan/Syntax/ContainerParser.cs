@@ -110,6 +110,7 @@ internal sealed class ContainerParser(TokenReader tokens)
     {
         var (source, target) = SourceAndTarget("mount \"/srv/films\" at \"/films\" read-only", isDevice: false);
         var mount = new MountLine(source, target, IsReadOnly: false);
+        var first = tokens.Next;
         while (tokens.Next.Kind == TokenKind.Word)
         {
             if (tokens.TryTake("read-only"))
@@ -120,12 +121,18 @@ internal sealed class ContainerParser(TokenReader tokens)
             {
                 mount = mount with { IsShared = true };
             }
+            else if (tokens.TryTake("snapshot"))
+            {
+                mount = mount with { IsSaved = !tokens.TryTake("never") };
+            }
             else
             {
                 var example = $"mount \"{source}\" at \"{target}\" read-only";
-                throw tokens.Unexpected("'at', 'read-only', 'shared' or the end of the line", example, "read-only", "shared");
+                throw tokens.Unexpected("'at', 'read-only', 'shared', 'snapshot' or the end of the line", example, "read-only", "shared", "snapshot");
             }
         }
+        if (mount is { IsSaved: true, IsStorage: false })
+            throw new SyntaxException(first, "A mount that is read-only or shared can't have snapshots.", "Remove 'snapshot', and back it up where it is kept.");
         return mount;
     }
 

@@ -47,8 +47,10 @@ internal sealed class SnapshotParser(TokenReader tokens, ValueParser values)
         var snapshots = program.Snapshots;
         if (snapshots == SnapshotSettings.Default || tokens.Errors.Count > 0)
             return;
-        if (program.Volumes.Count == 0)
-            tokens.Report(block, "This block has a line about snapshots, and no volume of its own.", "Add a line such as: volume data");
+        // A sidecar's mounts are in the snapshots of its main instance.
+        var hasMounts = program.Container.Mounts.Any(mount => !mount.IsReadOnly) && (program.Beside is null || snapshots.IsUnwanted);
+        if (program.Volumes.Count == 0 && !hasMounts)
+            tokens.Report(block, "This block has a line about snapshots, and no volume or writable mount of its own.", "Add a line such as: volume data");
         else if (program.IsJob && snapshots.Command.Count > 0)
             tokens.Report(block, "A job has no 'before snapshot', because it does not run all the time.", "Remove the line.");
         else if (snapshots.FreezeLimit == TimeSpan.Zero && snapshots.Command.Count == 0)

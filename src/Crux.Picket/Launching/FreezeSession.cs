@@ -4,7 +4,7 @@ using Crux.Picket.Protocol;
 
 namespace Crux.Picket.Launching;
 
-/// <summary>Keeps the instances of one api and index suspended, until the caller has finished or gone, or the limit is reached.</summary>
+/// <summary>Keeps all instances that write to some storage suspended, until the caller has finished or gone, or the limit is reached.</summary>
 internal static class FreezeSession
 {
     /// <summary>Begins the refusal at the limit.</summary>
@@ -18,12 +18,34 @@ internal static class FreezeSession
     /// <exception cref="InstanceRefusedException">Something may have written to the volumes.</exception>
     public static void Run(InstanceTable table, VolumePrograms programs, FreezeCall call, NetworkStream caller)
     {
-        using var held = table.LockVolumes(call.Owner);
-        var users = table.All.Where(instance => OwnerOf(instance.Spec) == call.Owner).Select(it => (Instance: it, it.View.State.Runs)).ToList();
+        var storage = new StorageUse(call.Owner, call.Paths);
+        var owners = table.LiveSpecs.Where(storage.IsUsedBy).Select(StorageUse.OwnerOf).OfType<string>().Append(call.Owner);
+        // In one order, so that two sessions can't wait for each other.
+        var held = owners.Distinct().Order(StringComparer.Ordinal).Select(table.LockVolumes).ToList();
+        try
+        {
+            Freeze(table, programs, storage, call.LimitMs, caller);
+        }
+        finally
+        {
+            held.ForEach(it => it.Dispose());
+        }
+    }
+
+    /// <summary>Delays a command inside an instance while that is frozen.</summary>
+    public static void WaitForEnd(InstanceTable table, string id)
+    {
+        if (table.Find(id) is { } instance && StorageUse.OwnerOf(instance.Spec) is { } owner)
+            table.LockVolumes(owner).Dispose();
+    }
+
+    private static void Freeze(InstanceTable table, VolumePrograms programs, StorageUse storage, long limitMs, NetworkStream caller)
+    {
+        var users = table.All.Where(instance => storage.IsUsedBy(instance.Spec)).Select(it => (Instance: it, it.View.State.Runs)).ToList();
         if (users.Exists(it => it.Instance.View.State.Phase == InstancePhase.Stopping))
             throw new InstanceRefusedException("The instance is stopping.");
         var trees = users.Select(it => it.Instance.Tree).OfType<ProcessTree>().ToList();
-        var endMs = Libc.BootMs + Math.Clamp(call.LimitMs, 0, MaxLimitMs);
+        var endMs = Libc.BootMs + Math.Clamp(limitMs, 0, MaxLimitMs);
         // Without a cgroup the members are found by uid, which the program that takes the snapshot has too.
         using var suspension = new Suspension(() => [.. trees.SelectMany(tree => tree.Members().Where(pid => tree.Cgroup.Exists || !programs.Has(pid)))]);
         suspension.Begin(endMs);
@@ -35,19 +57,11 @@ internal static class FreezeSession
             if (!suspension.IsIntact || users.Exists(it => it.Instance.View.State.Runs != it.Runs))
                 throw new InstanceRefusedException("The instance was stopped, started or continued while it was frozen.");
             if (!isAsked && Libc.BootMs >= endMs)
-                throw new InstanceRefusedException($"{TooLong} {call.LimitMs / 1000} s, so the instance runs on.");
+                throw new InstanceRefusedException($"{TooLong} {limitMs / 1000} s, so the instance runs on.");
         }
+        // One that has only mounts starts without the lock.
+        if (table.All.Any(instance => storage.IsUsedBy(instance.Spec) && !users.Exists(it => it.Instance == instance)))
+            throw new InstanceRefusedException("Another instance with the same files was started meanwhile.");
         Wire.ReadRequest(caller);
     }
-
-    /// <summary>Delays a command inside an instance while that is frozen.</summary>
-    public static void WaitForEnd(InstanceTable table, string id)
-    {
-        if (table.Find(id) is { } instance && OwnerOf(instance.Spec) is { } owner)
-            table.LockVolumes(owner).Dispose();
-    }
-
-    /// <summary>Whose volumes an instance has, also as a sidecar; null if it has none.</summary>
-    public static string? OwnerOf(InstanceSpec spec) =>
-        SidecarRules.AllVolumesOf(spec).FirstOrDefault() is { } volume ? SidecarRules.IdOf(spec, volume).Owner : null;
 }

@@ -1,6 +1,8 @@
 using System.Globalization;
+using Crux.Node.Security;
 using Crux.Picket.Disks;
 using Crux.Picket.Linux;
+using Google.Protobuf;
 
 namespace Crux.Picket.Launching;
 
@@ -12,6 +14,9 @@ namespace Crux.Picket.Launching;
 internal sealed class IncomingStore(string root, Trash trash)
 {
     private const string LockFile = ".lock", CompleteFile = ".complete-v1";
+
+    /// <summary>A <see cref="VolumeChange"/> with the copy's mounts; and the mark of <see cref="VolumeChangeKind.Commit"/>.</summary>
+    private const string MountsFile = ".mounts-v1", CommittedFile = ".committed-v1";
 
     private static readonly TimeSpan LockLimit = TimeSpan.FromSeconds(10), LockPause = TimeSpan.FromMilliseconds(5);
 
@@ -43,6 +48,8 @@ internal sealed class IncomingStore(string root, Trash trash)
                 Libc.GiveTo(volume, user, user);
         }
         VolumeUser.Write(folder, user);
+        if (change.Mounts.Count > 0)
+            DurableFile.Replace(Path.Combine(folder, MountsFile), new VolumeChange { Mounts = { change.Mounts } }.ToByteArray());
         File.WriteAllBytes(Path.Combine(folder, LockFile), []);
     }
 
@@ -50,6 +57,35 @@ internal sealed class IncomingStore(string root, Trash trash)
     public string OpenForWriting(string owner, ulong id) => Has(owner, id) && !IsComplete(owner, id)
         ? Path.Combine(FolderOf(owner, id), LockFile)
         : throw new InstanceRefusedException($"The incoming copy of {owner} is complete or gone.");
+
+    /// <summary>Returns the file that a program must lock which fills mounts from a complete copy.</summary>
+    public string OpenForReading(string owner, ulong id) => Has(owner, id) && IsComplete(owner, id)
+        ? Path.Combine(FolderOf(owner, id), LockFile)
+        : throw new InstanceRefusedException($"The incoming copy of {owner} is not complete, or gone.");
+
+    /// <summary>Null if there is none.</summary>
+    public IncomingCopy? Find(string owner, ulong id) => Has(owner, id) ? Describe(FolderOf(owner, id)) : null;
+
+    /// <summary>See <see cref="VolumeChangeKind.Commit"/>.</summary>
+    public void SetCommitted(string owner, ulong id, bool isCommitted)
+    {
+        var path = Path.Combine(FolderOf(owner, id), CommittedFile);
+        if (isCommitted)
+            File.WriteAllBytes(path, []);
+        else
+            File.Delete(path);
+        Libc.Flush(FolderOf(owner, id));
+        Libc.Flush(root);
+    }
+
+    /// <summary>Leaves only the volumes in a copy whose mounts have their content. Returns whether it has any.</summary>
+    public bool DropMounts(IncomingCopy copy)
+    {
+        var folder = FolderOf(copy.Owner, copy.Id);
+        foreach (var name in copy.Mounts.Keys)
+            trash.Add(Path.Combine(folder, name));
+        return Directory.EnumerateDirectories(folder).Any();
+    }
 
     public void Complete(string owner, ulong id)
     {
@@ -74,8 +110,8 @@ internal sealed class IncomingStore(string root, Trash trash)
         Directory.Move(FolderOf(owner, id), target);
         Libc.Flush(Path.GetDirectoryName(target)!);
         Libc.Flush(root);
-        File.Delete(Path.Combine(target, LockFile));
-        File.Delete(Path.Combine(target, CompleteFile));
+        foreach (var file in new[] { LockFile, CompleteFile, MountsFile, CommittedFile })
+            File.Delete(Path.Combine(target, file));
     }
 
     public void Discard(string owner, ulong id)
@@ -91,8 +127,23 @@ internal sealed class IncomingStore(string root, Trash trash)
         }
     }
 
-    private IncomingCopy? Describe(string folder) =>
-        Path.GetFileName(folder).Split('@') is [var owner, var number] && ulong.TryParse(number, CultureInfo.InvariantCulture, out var id)
-            ? new IncomingCopy { Owner = owner, Id = id, Complete = IsComplete(owner, id) }
-            : null;
+    private IncomingCopy? Describe(string folder)
+    {
+        if (Path.GetFileName(folder).Split('@') is not [var owner, var number] || !ulong.TryParse(number, CultureInfo.InvariantCulture, out var id))
+            return null;
+
+        var copy = new IncomingCopy { Owner = owner, Id = id, Complete = IsComplete(owner, id) };
+        copy.Committed = DurableFile.IsThere(Path.Combine(folder, CommittedFile));
+        try
+        {
+            var mounts = VolumeChange.Parser.ParseFrom(File.ReadAllBytes(Path.Combine(folder, MountsFile))).Mounts;
+            // One whose folder is gone has got its content.
+            copy.Mounts.Add(mounts.Where(it => Directory.Exists(Path.Combine(folder, it.Key))).ToDictionary());
+        }
+        catch (Exception problem) when (problem is FileNotFoundException or DirectoryNotFoundException)
+        {
+            // It has no mounts, or has just been discarded.
+        }
+        return copy;
+    }
 }

@@ -38,6 +38,10 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
 
     public IEnumerable<Instance> All => _instances.Select(pair => pair.Value);
 
+    /// <summary>Those of the instances that are starting or not stopped. They are read in that order, so that none is missed.</summary>
+    public List<InstanceSpec> LiveSpecs =>
+        [.. _starting.Values, .. All.Where(it => it.View.State.Phase != InstancePhase.Stopped).Select(it => it.Spec)];
+
     public AwaitedImages Awaited { get; } = new(site);
 
     /// <summary>The paths of the artifacts that must stay.</summary>
@@ -115,6 +119,9 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
         Awaited.Release(spec.Artifact);
         try
         {
+            // After it counts as starting: either this sees a restore's commit, or the commit sees this.
+            if (StorageUse.OwnerOf(spec) is { } owner)
+                site.Volumes.DemandSettled(owner, spec.WrittenPaths());
             site.Artifacts.Ensure(spec, archive);
             Container.AddImageCheck(spec, site.Artifacts);
             Replace(previous, call, address, announce);
@@ -147,13 +154,19 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
     /// <summary>No instance with the volumes of this api and index starts until the result is disposed.</summary>
     public IDisposable LockVolumes(string owner) => _volumeOwners.Enter(owner);
 
-    /// <summary>Draws free uids for volumes that have no instance yet. <paramref name="store"/> must record them among the volumes.</summary>
+    /// <summary>Draws free uids for data that has none yet. To keep them, <paramref name="store"/> must record them among the volumes.</summary>
     public void WithVolumeUser(Action<uint> store)
     {
         var user = DrawUser(new InstanceSpec { Volumes = { new VolumeSpec() } });
-        store(user);
-        lock (_users)
-            _users.Remove(user);
+        try
+        {
+            store(user);
+        }
+        finally
+        {
+            lock (_users)
+                _users.Remove(user);
+        }
     }
 
     /// <summary>Releases the ports and the network of a stopped instance.</summary>

@@ -185,7 +185,7 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
                 supervisor.Table.RemoveVolume(request.RemoveVolume);
                 break;
             case Request.CallOneofCase.VolumeRun:
-                return new() { VolumeRunEnd = VolumeSession.Run(site, request.VolumeRun, stream) };
+                return new() { VolumeRunEnd = VolumeSession.Run(site, supervisor.Table, request.VolumeRun, stream) };
             case Request.CallOneofCase.VolumeChange:
                 VolumeChanges.Make(request.VolumeChange, site, supervisor.Table);
                 supervisor.Changed();

@@ -10,7 +10,7 @@ internal static class VolumeChanges
     public static void Make(VolumeChange change, LauncherSite site, InstanceTable table)
     {
         var (volumes, owner, id) = (site.Volumes, change.Owner, change.Id);
-        VolumeStore.DemandNames(owner, change.Names);
+        VolumeStore.DemandNames(owner, change.Names.Concat(change.Mounts.Keys));
         if (id == 0)
             throw new InstanceRefusedException("The change has no id.");
         using var held = table.LockVolumes(owner);
@@ -18,11 +18,11 @@ internal static class VolumeChanges
         {
             switch (change.Kind)
             {
-                case VolumeChangeKind.Prepare when change.IsStaging:
-                    var own = volumes.UserOf(owner) ?? throw new InstanceRefusedException($"This node has no volumes of {owner}.");
+                case VolumeChangeKind.Prepare when change.IsStaging && volumes.UserOf(owner) is { } own:
                     volumes.Incoming.Create(change, own, site.Isolation.Users);
                     break;
                 case VolumeChangeKind.Prepare:
+                    volumes.DemandSettled(owner, change.Mounts.Values.Where(path => path.Length > 0));
                     if (!volumes.Incoming.Has(owner, id))
                         table.WithVolumeUser(user => volumes.Incoming.Create(change, user, site.Isolation.Users));
                     break;
@@ -32,15 +32,26 @@ internal static class VolumeChanges
                 case VolumeChangeKind.Activate:
                     volumes.Activate(owner, id);
                     break;
+                case VolumeChangeKind.Commit:
+                    Commit(volumes.Incoming, owner, id, table);
+                    break;
+                case VolumeChangeKind.Replace when volumes.Incoming.Find(owner, id) is { Committed: true } copy:
+                    if (volumes.Incoming.DropMounts(copy))
+                        volumes.Activate(owner, id, replacesUnsealed: true);
+                    else
+                        volumes.Incoming.Discard(owner, id);
+                    break;
                 case VolumeChangeKind.Replace:
-                    DemandUnused(owner, table);
+                    DemandUnused(new(owner, []), table);
                     volumes.Activate(owner, id, replacesUnsealed: true);
                     break;
                 case VolumeChangeKind.Discard:
-                    volumes.Incoming.Discard(owner, id);
+                    // The old data of a committed copy may be gone in part.
+                    if (volumes.Incoming.Find(owner, id) is not { Committed: true })
+                        volumes.Incoming.Discard(owner, id);
                     break;
                 case VolumeChangeKind.Seal:
-                    DemandUnused(owner, table);
+                    DemandUnused(new(owner, []), table);
                     volumes.Seal(owner, id);
                     break;
                 case VolumeChangeKind.Unseal:
@@ -59,11 +70,27 @@ internal static class VolumeChanges
         }
     }
 
+    private static void Commit(IncomingStore incoming, string owner, ulong id, InstanceTable table)
+    {
+        if (incoming.Find(owner, id) is not { Complete: true } copy)
+            throw new InstanceRefusedException($"The incoming copy of {owner} is not complete, or gone.");
+        if (copy.Committed)
+            return;
+
+        // The mark comes first: either a start sees it, or this sees the start.
+        incoming.SetCommitted(owner, id, isCommitted: true);
+        if (table.LiveSpecs.FirstOrDefault(StorageUse.Of(copy).IsUsedBy) is { } user)
+        {
+            incoming.SetCommitted(owner, id, isCommitted: false);
+            throw new InstanceRefusedException(user.Id + InUse);
+        }
+    }
+
     // A sidecar has the volumes of its main instance, and may outlast it.
-    private static void DemandUnused(string owner, InstanceTable table)
+    private static void DemandUnused(StorageUse storage, InstanceTable table)
     {
         var live = table.All.Where(instance => instance.View.State.Phase != InstancePhase.Stopped).Select(instance => instance.Spec);
-        if (live.FirstOrDefault(spec => SidecarRules.AllVolumesOf(spec).Any(it => SidecarRules.IdOf(spec, it).Owner == owner)) is { } user)
+        if (live.FirstOrDefault(storage.IsUsedBy) is { } user)
             throw new InstanceRefusedException(user.Id + InUse);
     }
 }

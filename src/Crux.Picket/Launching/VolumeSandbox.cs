@@ -1,4 +1,5 @@
 using Crux.Node.Systems;
+using Crux.Picket.Containers;
 using Crux.Picket.Linux;
 using Microsoft.Win32.SafeHandles;
 
@@ -9,23 +10,29 @@ namespace Crux.Picket.Launching;
 /// The instance controls that content, and may swap any folder for a link while the program runs. So the program gets a root
 /// directory without the machine's data, and no rights beyond the volumes' uids. Those appear as 0 to 65,535 on every node.
 /// </remarks>
-/// <param name="folder">It has the volumes, each under its name.</param>
 /// <param name="user">The first of their uids.</param>
-/// <param name="source">A second such folder, which the program may only read; null for none.</param>
-internal sealed class VolumeSandbox(LauncherSite site, string folder, uint user, string? source)
+internal sealed class VolumeSandbox(LauncherSite site, VolumeRun run, VolumePlaces places, uint user)
 {
     private const string Work = "/volumes", Source = "/source", Users = "/run/users", Lock = "/run/lock", Old = "/run/old";
+
+    /// <summary>Where the node's paths are before they get their names.</summary>
+    private const string Mounts = "/run/mounts";
+
     private const nuint NoSetuidOrDevices = 2 | 4, BindAll = 0x1000 | 0x4000;
     private const int Lazily = 2;
 
     private static readonly string[] Programs = ["/usr", "/bin", "/sbin", "/lib", "/lib64", "/etc/ld.so.cache"];
     private static readonly string[] Devices = ["/dev/null", "/dev/urandom"];
 
+    private bool WritesMounts => run.SourceCopy != 0 || (run.Writes && run.Incoming == 0);
+
     /// <summary>Returns the pid. The caller must reap it.</summary>
-    /// <param name="lockPath">For a program that may write: a file that stays locked until its last process has exited.</param>
     /// <exception cref="InstanceRefusedException">The launcher can't confine it.</exception>
-    public int Start(VolumeRun run, string? lockPath, StandardStreams streams)
+    public int Start(StandardStreams streams)
     {
+        var (folder, source, lockPath, _) = places;
+        if (run.Mounts.Count > 0 && !(site.Isolation.Users && InstanceUsers.IsInBlock(user)))
+            throw new InstanceRefusedException("A snapshot of a mount needs a launcher that can run containers.");
         var given = source is null ? run.Environment : run.Environment.Append(new("SOURCE", site.Isolation.Users ? Source : source));
         var step = new EnvironmentStep(given.Prepend(new("PATH", "/usr/local/bin:/usr/bin:/bin")));
         // Such a launcher's instances have its own rights, so there is nothing to keep from them.
@@ -45,9 +52,10 @@ internal sealed class VolumeSandbox(LauncherSite site, string folder, uint user,
         using var users = InstanceUsers.IsInBlock(user)
             ? UserNamespace.Create(user, site.Isolation.Group)
             : UserNamespace.CreateForMount(0, user, 0, user, count: 1);
+        using var mounts = HostMounts.Open(NeededMounts(), site.Consent);
         return MountView.Enter(() =>
         {
-            EnterRoot(run, lockPath, users);
+            EnterRoot(users, mounts);
             return Spawner.Start(command, step.Renamed, streams);
         });
     }
@@ -69,20 +77,45 @@ internal sealed class VolumeSandbox(LauncherSite site, string folder, uint user,
         return path;
     }
 
+    // With the same checks as for a container. Each has its name as its target.
+    private ContainerSpec NeededMounts()
+    {
+        var needed = run.Mounts.Where(_ => run.Incoming == 0 || run.WithSource);
+        return new() { Mounts = { needed.Select(it => new MountSpec { Source = it.Value, Target = it.Key, ReadOnly = !WritesMounts }) } };
+    }
+
+    private void MountData(string root, SafeFileHandle users, HostMounts mounts)
+    {
+        var binds = mounts.Attach(Place(root + Mounts, isDirectory: true), users, user).ToDictionary(it => it.Target, it => it.Source);
+        foreach (var name in run.Names)
+        {
+            var work = $"{root}{Work}/{name}";
+            var source = $"{root}{Source}/{name}";
+            // The mounts stand beside the volumes themselves, and never in a copy.
+            if (run.Incoming == 0 && binds.TryGetValue(name, out var bind))
+                MountAsFolder(bind, work, isReadOnly: !WritesMounts);
+            else
+                Mount(Path.Combine(places.Folder, name), work, isReadOnly: run.Incoming == 0 && !run.Writes);
+
+            if (run.WithSource && binds.TryGetValue(name, out bind))
+                MountAsFolder(bind, source, isReadOnly: true);
+            else if (places.Source is not null)
+                Mount(Path.Combine(places.Source, name), source, isReadOnly: true);
+        }
+
+        static void MountAsFolder(string bind, string target, bool isReadOnly) =>
+            Mount(bind, Directory.Exists(bind) ? target : $"{target}/file", isReadOnly);
+    }
+
     // Inside a new mount namespace. Any folder outside the volumes will do as the place of the new root.
-    private void EnterRoot(VolumeRun run, string? lockPath, SafeFileHandle users)
+    private void EnterRoot(SafeFileHandle users, HostMounts mounts)
     {
         var root = site.Instances;
         Libc.Demand(Libc.Mount("tmpfs", root, "tmpfs", NoSetuidOrDevices, "mode=755,size=512m"), "mount a root directory");
         foreach (var path in Programs.Where(path => Libc.RealPath(path) is not null))
             Mount(path, root + path, isReadOnly: true);
-        foreach (var name in run.Names)
-        {
-            Mount(Path.Combine(folder, name), $"{root}{Work}/{name}", isReadOnly: lockPath is null && !run.Writes);
-            if (source is not null)
-                Mount(Path.Combine(source, name), $"{root}{Source}/{name}", isReadOnly: true);
-        }
-        if (lockPath is not null)
+        MountData(root, users, mounts);
+        if (places.LockPath is { } lockPath)
             Mount(lockPath, root + Lock, isReadOnly: false);
         foreach (var device in Devices)
             Libc.Demand(Libc.Mount(device, Place(root + device, isDirectory: false), null, BindAll, null), $"mount {device}");

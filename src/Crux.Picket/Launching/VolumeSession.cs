@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
+using Crux.Picket.Containers;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
 using Microsoft.Win32.SafeHandles;
@@ -19,13 +20,24 @@ internal static class VolumeSession
     private const int MaxLastReads = 32;
 
     /// <exception cref="InstanceRefusedException">It can't be started.</exception>
-    public static VolumeRunEnd Run(LauncherSite site, VolumeRun run, NetworkStream caller)
+    public static VolumeRunEnd Run(LauncherSite site, InstanceTable table, VolumeRun run, NetworkStream caller)
     {
-        var (sandbox, lockPath) = Resolve(site, run);
+        DemandValid(run);
+        var places = VolumePlaces.Of(run, site.Volumes);
+        if (places.User is { } user)
+            return Run(site, new VolumeSandbox(site, run, places, user), caller);
+
+        var end = new VolumeRunEnd();
+        table.WithVolumeUser(drawn => end = Run(site, new VolumeSandbox(site, run, places, drawn), caller));
+        return end;
+    }
+
+    private static VolumeRunEnd Run(LauncherSite site, VolumeSandbox sandbox, NetworkStream caller)
+    {
         var sockets = Libc.CreateSocketPair();
         var errors = Libc.CreatePipe();
         using SafeFileHandle inside = sockets.First, outside = sockets.Second, reader = errors.Reader, writer = errors.Writer;
-        var pid = site.VolumePrograms.Add(() => sandbox.Start(run, lockPath, new(inside, writer, inside)));
+        var pid = site.VolumePrograms.Add(() => sandbox.Start(new(inside, writer, inside)));
         try
         {
             using var process = ProcessHandle.OfChild(pid);
@@ -47,25 +59,15 @@ internal static class VolumeSession
         }
     }
 
-    private static (VolumeSandbox Sandbox, string? LockPath) Resolve(LauncherSite site, VolumeRun run)
+    private static void DemandValid(VolumeRun run)
     {
         VolumeStore.DemandNames(run.Owner, run.Names);
         var hasPlainVariables = run.Environment.Keys.All(name => name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_'));
         var hasNul = run.Command.Concat(run.Environment.Values).Any(text => text.Contains('\0'));
         if (run.Command is not [{ Length: > 0 } program, ..] || program.Contains('=') || hasNul || !hasPlainVariables)
             throw new InstanceRefusedException("The command or its environment is not valid.");
-        if (run.Seal != 0 && site.Volumes.SealOf(run.Owner) != run.Seal)
-            throw new InstanceRefusedException($"The volumes of {run.Owner} may be in use.");
-
-        var incoming = site.Volumes.Incoming;
-        var folder = run.Incoming == 0 ? site.Volumes.FolderOf(run.Owner) : incoming.FolderOf(run.Owner, run.Incoming);
-        if (run.Names.Count == 0 || !run.Names.All(name => Directory.Exists(Path.Combine(folder, name)))
-            || VolumeUser.Read(folder) is not { } user)
-            throw new InstanceRefusedException($"A volume of {run.Owner} is missing on this node. See 'crux volume ls'.");
-        var source = run.WithSource ? site.Volumes.FolderOf(run.Owner) : null;
-        if (source is not null && (VolumeUser.Read(source) != user || !run.Names.All(name => Directory.Exists(Path.Combine(source, name)))))
-            throw new InstanceRefusedException($"The volumes of {run.Owner} were removed or replaced. See 'crux volume ls'.");
-        return (new VolumeSandbox(site, folder, user, source), run.Incoming == 0 ? null : incoming.OpenForWriting(run.Owner, run.Incoming));
+        if (run.Names.Count == 0 || run.Mounts.Any(it => !run.Names.Contains(it.Key) || !ConsentRules.IsPlainPath(it.Value)))
+            throw new InstanceRefusedException("The volumes or the mounts are not valid.");
     }
 
     // The caller sends nothing more, so a readable socket means that it has gone.

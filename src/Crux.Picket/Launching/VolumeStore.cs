@@ -57,6 +57,14 @@ internal sealed class VolumeStore(string root)
             throw new InstanceRefusedException("That is not the name of a volume. See 'crux volume ls'.");
     }
 
+    /// <summary>Fails while a restore has begun to exchange any of this storage, which may then be half old and half new.</summary>
+    /// <exception cref="InstanceRefusedException">One has.</exception>
+    public void DemandSettled(string? owner, IEnumerable<string> paths)
+    {
+        if (Incoming.All.FirstOrDefault(copy => copy.Committed && StorageUse.Of(copy).Overlaps(owner, paths)) is { } restore)
+            throw new InstanceRefusedException($"The restore of {restore.Owner} is not finished. If that lasts, see this node's log.");
+    }
+
     public string PathOf(VolumeId id) => Path.Combine(root, id.Owner, id.Name);
 
     public string FolderOf(string owner) => Path.Combine(root, owner);

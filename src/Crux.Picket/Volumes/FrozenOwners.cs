@@ -7,13 +7,13 @@ namespace Crux.Picket.Volumes;
 /// <remarks>Thread-safe.</remarks>
 internal sealed class FrozenOwners
 {
-    private readonly ConcurrentDictionary<string, TaskCompletionSource> _thaws = [];
+    private readonly ConcurrentDictionary<StorageUse, TaskCompletionSource> _thaws = [];
 
-    public void Add(string owner) => _thaws.TryAdd(owner, new(TaskCreationOptions.RunContinuationsAsynchronously));
+    public void Add(StorageUse storage) => _thaws.TryAdd(storage, new(TaskCreationOptions.RunContinuationsAsynchronously));
 
-    public void Remove(string owner)
+    public void Remove(StorageUse storage)
     {
-        if (_thaws.TryRemove(owner, out var thaw))
+        if (_thaws.TryRemove(storage, out var thaw))
             thaw.SetResult();
     }
 
@@ -22,6 +22,5 @@ internal sealed class FrozenOwners
     public Task WhenRunningAsync(InstanceSpec spec, CancellationToken cancellationToken) =>
         Find(spec)?.Task.WaitAsync(cancellationToken) ?? Task.CompletedTask;
 
-    private TaskCompletionSource? Find(InstanceSpec spec) =>
-        !_thaws.IsEmpty && FreezeSession.OwnerOf(spec) is { } owner ? _thaws.GetValueOrDefault(owner) : null;
+    private TaskCompletionSource? Find(InstanceSpec spec) => _thaws.IsEmpty ? null : _thaws.FirstOrDefault(it => it.Key.IsUsedBy(spec)).Value;
 }

@@ -13,31 +13,37 @@ internal sealed class SnapshotAccess(PicketSystem picket)
 
     public bool IsLauncherTooOld => picket.Last.Revision > 0 && !picket.Last.Features.Contains(LauncherFeatures.Snapshots);
 
+    /// <summary>Whether its launcher would ignore <see cref="VolumeRun.Mounts"/>.</summary>
+    public bool LacksMounts => picket.Last.Revision > 0 && !picket.Last.Features.Contains(LauncherFeatures.Latest);
+
     public IEnumerable<IncomingCopy> Restores => picket.Last.Incoming.Where(copy => copy.Id >= FirstRestoreId);
 
     /// <summary>Of the disk that holds the volumes and the incoming copies; all 0 if it is unknown.</summary>
-    public DiskRoom Room => picket.Last.Volumes is [var any, ..] ? DiskRoom.Of(Path.GetFullPath("../..", any.Path)) : default;
+    public DiskRoom Room => DiskRoom.Of(LauncherSite.VolumesIn(picket.Link.Folder));
 
-    /// <summary>Whether an instance or a sidecar has the volumes.</summary>
-    public bool IsInUse(string owner) =>
-        picket.Last.Instances.Any(view => view.State.Phase != InstancePhase.Stopped && FreezeSession.OwnerOf(view.Spec) == owner);
+    /// <summary>Whether an instance or a sidecar can write there.</summary>
+    public bool IsInUse(StorageUse storage) =>
+        picket.Last.Instances.Any(view => view.State.Phase != InstancePhase.Stopped && storage.IsUsedBy(view.Spec));
 
-    /// <summary>The id of the instance whose own volumes they are; null if its process does not run.</summary>
+    /// <summary>The id of the instance of that api and index; null if its process does not run.</summary>
     public string? FindRunning(string owner) =>
-        picket.Last.Instances.FirstOrDefault(view => view.State.Pid != 0 && VolumeStore.OwnerOf(view.Spec) == owner)?.Spec.Id;
+        picket.Last.Instances.FirstOrDefault(view => view.State.Pid != 0 && StorageUse.NameOf(view.Spec) == owner)?.Spec.Id;
 
-    /// <summary>Does some work while no instance with the volumes runs.</summary>
+    /// <summary>Does some work while no instance runs that can write there.</summary>
     /// <exception cref="InstanceRefusedException">One may have run meanwhile, so the result is of no use.</exception>
     public async Task<T> WhileFrozenAsync<T>(
-        string owner, TimeSpan limit, Func<CancellationToken, Task<T>> work, CancellationToken cancellationToken)
+        StorageUse storage, TimeSpan limit, Func<CancellationToken, Task<T>> work, CancellationToken cancellationToken)
     {
         picket.Link.Demand();
-        picket.Link.Frozen.Add(owner);
+        picket.Link.Frozen.Add(storage);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task? working = null;
         try
         {
-            var request = new Request { Freeze = new() { Owner = owner, LimitMs = (long)limit.TotalMilliseconds } };
+            var request = new Request
+            {
+                Freeze = new() { Owner = storage.Owner, Paths = { storage.Paths }, LimitMs = (long)limit.TotalMilliseconds },
+            };
             await using var call = await picket.Link.OpenAsync(request, cancellationToken);
             await call.ReceiveAsync(cancellationToken);
             var thawed = call.ReceiveAsync(end.Token);
@@ -50,7 +56,7 @@ internal sealed class SnapshotAccess(PicketSystem picket)
         }
         finally
         {
-            picket.Link.Frozen.Remove(owner);
+            picket.Link.Frozen.Remove(storage);
             await end.CancelAsync();
             await (working ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

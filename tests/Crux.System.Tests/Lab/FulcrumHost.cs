@@ -39,6 +39,9 @@ internal sealed class FulcrumHost : IDisposable
     /// <summary>The executable of its next start.</summary>
     public string Program { get; set; } = Programs.Fulcrum;
 
+    /// <summary>Further variables for its next start.</summary>
+    public Dictionary<string, string>? Variables { get; set; }
+
     public bool WasStarted => _process is not null;
 
     public LabProcess Process => _process ?? throw new InvalidOperationException($"{Name} was never started.");
@@ -55,7 +58,8 @@ internal sealed class FulcrumHost : IDisposable
         [
             "run", "--flock", flock, "--bloc", bloc, "--flock-file", FlockFile, "--name", name, "--state", StateDirectory, "--socket", Socket,
             .. moreFlags,
-        ]);
+        ],
+        Variables);
 
     /// <summary>Runs <c>crux</c> against it.</summary>
     public LabProcess Crux(params IEnumerable<string> arguments) => _lab.Start($"crux-{Name}", Programs.CruxCli, [.. arguments, "--socket", Socket]);
