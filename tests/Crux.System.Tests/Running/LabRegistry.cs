@@ -1,6 +1,4 @@
-using Crux.System.Tests.Running;
-
-namespace Crux.System.Tests.Lab;
+namespace Crux.System.Tests.Running;
 
 /// <summary>Debian's registry on the loopback of one node.</summary>
 internal static class LabRegistry
