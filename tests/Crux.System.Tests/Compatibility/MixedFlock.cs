@@ -16,9 +16,10 @@ internal sealed class MixedFlock(RunningFlock flock)
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    /// <summary>Starts release 0.2.0 on every node, and seals the flock with its CLI.</summary>
+    /// <summary>Starts the last release on every node, and seals the flock with its CLI.</summary>
     public async Task StartOldAsync()
     {
+        flock.Write("consent", $"mount \"{flock.Flock.Lab.Directory.FullName}\"\n");
         foreach (var node in Nodes)
             Start(node, Release.Old);
         await flock.Flock.WhenWholeAsync(Nodes, RunningFlock.Limit, Cancel);
@@ -34,10 +35,10 @@ internal sealed class MixedFlock(RunningFlock flock)
 
     public Task<FulcrumHost> LeaderAsync() => WhenElectedAsync(Nodes);
 
-    /// <summary>Replaces a node's daemon with today's. Its launcher keeps running, as it does with <c>crux update fulcrum</c>.</summary>
+    /// <summary>Replaces a node's daemon and launcher with today's, as the package does.</summary>
     public async Task UpgradeAsync(FulcrumHost node)
     {
-        await RestartAsync(node, Release.Today, LabSignal.Terminate);
+        await RestartAsync(node, Release.Today, LabSignal.Terminate, withLauncher: true);
         await WhenSettledAsync();
     }
 
@@ -58,18 +59,28 @@ internal sealed class MixedFlock(RunningFlock flock)
         await WhenSettledAsync();
     }
 
-    private static void Start(FulcrumHost node, Release release)
+    // A new proctor changes nothing at first. Only after that wait can a test see whether it stops something.
+    public Task<string> WhenSettledAsync() => Shell(Release.Old).UntilAsync("""crux ps --json | grep -q '"complete":true'""");
+
+    public List<int> LaunchersOf(Release release, FulcrumHost? node = null) => flock.Pids(Programs.LauncherOf(release.Fulcrum), node);
+
+    private void Start(FulcrumHost node, Release release)
     {
         node.Program = release.Fulcrum;
-        node.Start("--s3", S3Address);
+        node.Start("--s3", S3Address, "--consent", flock.Flock.Lab.Directory.In("consent"));
     }
 
-    private async Task RestartAsync(FulcrumHost node, Release release, LabSignal signal)
+    private async Task RestartAsync(FulcrumHost node, Release release, LabSignal signal, bool withLauncher = false)
     {
         await Shell(Release.Old, node).UntilAsync($"crux node safe-to-stop {node.Name}");
         node.Process.Signal(signal);
         await node.Process.WaitForExitAsync(RunningFlock.Limit, Cancel);
 
+        if (withLauncher)
+        {
+            await Shell(Release.Old, node).RunAsync($"kill {Assert.Single(LaunchersOf(Release.Old, node))}");
+            await Eventually.HoldsAsync(RunningFlock.Limit, () => LaunchersOf(Release.Old, node) is [] ? null : "The launcher still runs.", Cancel);
+        }
         // A leader that returned before the election could win it.
         await WhenElectedAsync([.. Nodes.Where(other => other != node)]);
         Start(node, release);
@@ -89,7 +100,4 @@ internal sealed class MixedFlock(RunningFlock flock)
         }, Cancel);
         return leader!;
     }
-
-    // A new proctor changes nothing at first. Only after that wait can a test see whether it stops something.
-    private Task<string> WhenSettledAsync() => Shell(Release.Old).UntilAsync("""crux ps --json | grep -q '"complete":true'""");
 }

@@ -5,12 +5,12 @@ namespace Crux.System.Tests.Compatibility;
 /// <summary>The daemon and the CLI of one release.</summary>
 internal sealed record Release(string Fulcrum, string Cli)
 {
-    /// <summary>The commit of release 0.2.0. <c>./test</c> names it too, and builds it before any test runs.</summary>
-    private const string OldCommit = "2d3b44ff";
+    /// <summary>The commit of the last release. <c>./test</c> names it too, and builds it before any test runs.</summary>
+    private const string OldCommit = "5cb88fe7";
 
     public static Release Today => new(Programs.Fulcrum, Programs.CruxCli);
 
-    /// <summary>Release 0.2.0.</summary>
+    /// <summary>The last release, 0.3.0.</summary>
     /// <exception cref="FileNotFoundException">It isn't built; the message says how to build it.</exception>
     public static Release Old => new(FindOld("fulcrum"), FindOld("crux"));
 

@@ -6,7 +6,7 @@ namespace Crux.System.Tests.Compatibility;
 /// <summary>Today's <c>fulcrum</c> and <c>crux</c> work with the files that release 0.1.0 (commit 21b707a9) wrote.</summary>
 /// <remarks>
 /// The folder <c>0.1.0</c> holds the state directory of a sealed flock of one node, its flock file, and the keys of the root operator and of
-/// the operator alice. All are test keys. Never write the folder again with newer code; add a folder for each release instead.
+/// the operator alice. All are test keys. Never write the folder again with newer code; <see cref="FrozenStateTests"/> has the later releases.
 /// </remarks>
 public sealed class ReleasedFilesTests
 {

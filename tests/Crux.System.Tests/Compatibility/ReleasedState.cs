@@ -4,7 +4,7 @@ using Crux.System.Tests.Running;
 
 namespace Crux.System.Tests.Compatibility;
 
-/// <summary>What an operator sets up with release 0.2.0, and the check that an upgrade has left all of it alone.</summary>
+/// <summary>What an operator sets up with the last release, and the check that an upgrade has left all of it alone.</summary>
 internal sealed class ReleasedState(RunningFlock flock, MixedFlock mixed, TracedPrograms programs)
 {
     /// <summary>A command for <c>crux exec</c> that prints a service's secret, and then the file in its volume.</summary>
@@ -28,8 +28,9 @@ internal sealed class ReleasedState(RunningFlock flock, MixedFlock mixed, Traced
         """;
 
     private List<int> _pids = [];
-    private List<int> _launchers = [];
     private List<string> _starts = [];
+
+    public ReleasedProject Project { get; } = new(flock, mixed);
 
     /// <summary>Holds the job, and an exclusive service for each node, so that each dean needs leases from each proctor.</summary>
     public GrowingList Ledgers { get; } = new(flock, programs, "ledgers", $$"""
@@ -55,26 +56,18 @@ internal sealed class ReleasedState(RunningFlock flock, MixedFlock mixed, Traced
     public async Task WriteAsync()
     {
         var shell = mixed.Shell(Release.Old);
-        await Task.WhenAll(WriteRolloutsAsync(shell), WriteOtherStateAsync(shell));
+        await Task.WhenAll(WriteRolloutsAsync(shell), WriteOtherStateAsync(shell), Project.WriteAsync());
         _pids = flock.Pids(TracedPrograms.ServiceCommand);
-        _launchers = OldLaunchers();
         _starts = FirstStarts();
-        Assert.Equal(flock.Nodes.Count, _launchers.Count);
         Assert.Single(_starts, "migrate1_0");
         Assert.Single(_starts, "canary1_2");
         Assert.Contains("reverted1_2", _starts);
-        await AssertIntactAsync();
     }
 
-    /// <summary>Compares the processes with those of the last call, and reads the stored state with both CLIs.</summary>
-    public async Task AssertIntactAsync()
+    /// <summary>Compares the processes with those of the last call, and reads the stored state with the CLI of a release.</summary>
+    public async Task AssertIntactAsync(Release release)
     {
-        foreach (var release in new[] { Release.Old, Release.Today })
-        {
-            // Today's CLI stays away until the upgrade begins: 'crux exec' writes to the store.
-            if (release == Release.Old || mixed.NodesOf(Release.Today).Count > 0)
-                await AssertRecordsAsync(mixed.Shell(release));
-        }
+        await Task.WhenAll(AssertRecordsAsync(mixed.Shell(release)), Project.AssertIntactAsync(release));
         foreach (var node in flock.Nodes)
             Assert.Equal(ObjectData, await mixed.Shell(Release.Old, node).RunAsync($"{Curl} {Bucket}/object"));
 
@@ -84,24 +77,18 @@ internal sealed class ReleasedState(RunningFlock flock, MixedFlock mixed, Traced
         var ended = _pids.Except(pids).ToList();
         Assert.True(ended.Count == 0, $"These processes have ended: {string.Join(", ", ended)}. 'crux ps' in the output names them.");
         _pids = pids;
-        AssertOldLaunchersRun();
-    }
-
-    public void AssertOldLaunchersRun()
-    {
-        Assert.Equal(_launchers, OldLaunchers());
-        Assert.Empty(flock.Pids(Programs.LauncherOf(Release.Today.Fulcrum)));
     }
 
     public void AssertNotStartedAgain(string instance) =>
         Assert.Equal(_starts.Count(start => start == instance), programs.ReadStarts().Count(start => start == instance));
 
-    /// <summary>Waits until <c>crux ps</c> shows exactly the processes that the kernel lists, all serving.</summary>
+    /// <summary>Waits until <c>crux ps</c> shows exactly the scripts that the kernel lists, all serving.</summary>
     public Task WhenPsShowsAllAsync(OperatorShell shell) => Eventually.HoldsAsync(RunningFlock.Limit, async () =>
     {
         var answer = await JsonAsync(shell, "crux ps");
         var instances = answer.GetProperty("instances").Deserialize<List<ShownInstance>>(JsonSerializerOptions.Web)!;
-        var serving = instances.Where(instance => instance.State == "serving").Select(instance => instance.Pid ?? 0).Order();
+        var serving = instances.Where(instance => instance.State == "serving" && !ReleasedProject.Has(instance.Name))
+            .Select(instance => instance.Pid ?? 0).Order();
         var running = flock.Pids(TracedPrograms.ServiceCommand);
         return serving.SequenceEqual(running) ? null : $"The pids are {string.Join(", ", running)}, but 'crux ps' shows {answer}";
     }, TestContext.Current.CancellationToken);
@@ -163,8 +150,6 @@ internal sealed class ReleasedState(RunningFlock flock, MixedFlock mixed, Traced
 
         Assert.Contains(VaultSecretAndData, await shell.RunAsync($"crux exec vault1 -- {PrintSecretAndData}"));
     }
-
-    private List<int> OldLaunchers() => flock.Pids(Programs.LauncherOf(Release.Old.Fulcrum));
 
     /// <summary>All starts but those of the services that a <see cref="GrowingList"/> adds.</summary>
     private List<string> FirstStarts() =>

@@ -60,7 +60,7 @@ public sealed class GatewayTests
     }
 
     [Fact]
-    public async Task Nodes_of_release_0_2_0_call_and_are_called_and_their_launcher_leaves_the_gateway_to_the_daemon()
+    public async Task Nodes_of_the_last_release_call_and_are_called()
     {
         await using var flock = await RunningFlock.CreateAsync(2);
         var (old, shell) = (flock.Nodes[1], new OperatorShell(flock, flock.Nodes[0], flock.Flock.Lab.Directory.FullName));
@@ -77,14 +77,6 @@ public sealed class GatewayTests
         await shell.RunAsync("crux apply mixed.khan --wait");
         const string Calls = "for try in 1 2; do for page in page1 page2; do crux exec $page -- curl -sS 127.0.0.1:9000; done; done";
         Assert.Equal("2\n1\n2\n1\n", await shell.RunAsync(Calls));
-
-        old.Process.Signal(LabSignal.Kill);
-        await old.Process.WaitForExitAsync(RunningFlock.Limit, Cancel);
-        old.Program = Programs.Fulcrum;
-        RunningFlock.Start(old);
-        await shell.UntilAsync($"[ \"$({Calls} | tr -d '\\n')\" = 2121 ]");
-        await new OperatorShell(flock, old, flock.Flock.Lab.Directory.FullName).UntilAsync("crux status 2>&1 | grep 'launcher is of release 0.2.0'");
-        Assert.Empty(Gateways(flock, old));
     }
 
     private static List<int> Gateways(RunningFlock flock, FulcrumHost node) => flock.Pids($"{node.Program} gateway", node);

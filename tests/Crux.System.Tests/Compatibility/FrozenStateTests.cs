@@ -1,0 +1,66 @@
+using System.Runtime.InteropServices;
+using Crux.System.Tests.Lab;
+using Crux.System.Tests.Running;
+
+namespace Crux.System.Tests.Compatibility;
+
+/// <summary>Today's programs open what a release has stored, and describe it as that release did.</summary>
+/// <remarks><c>tests/freeze-release</c> has made each release's folder. All keys in it are test keys. Never write one again.</remarks>
+public sealed class FrozenStateTests
+{
+    private const string Describe = "describe";
+
+    [Fact]
+    public async Task The_state_of_release_0_2_0_opens_whole_and_so_does_its_backup_of_group_info()
+    {
+        await using var node = await CreateAsync();
+        var described = await OpenAsync(node, "0.2.0");
+
+        await node.RunAsync("""
+            crux info delete shop/motd
+            crux manifest set vault1 colour=green
+            crux info restore info.backup --force
+            retry crux hold release
+            """);
+
+        Assert.Equal(described, await node.RunAsync(Describe));
+    }
+
+    [Fact]
+    public async Task The_state_of_release_0_3_0_opens_whole_and_its_backups_restore_the_site_on_an_empty_node()
+    {
+        await using var node = await CreateAsync();
+        // The repository is restored from as the release has left it.
+        var described = await OpenAsync(node, "0.3.0", before: "cp -a repository $LAB/repository");
+
+        await node.PowerOffAsync();
+        await node.RunAsync("rm -rf state repository *.operator.*; mv $LAB/repository .");
+        node.Start();
+        await node.RunAsync("""
+            retry crux flock seal --solo
+            retry crux lists
+            crux backup restore /mnt/repository --yes
+            crux hold release
+            """);
+
+        Assert.Equal(described, await node.RunAsync(Describe));
+    }
+
+    private static async Task<FrozenNode> CreateAsync()
+    {
+        Assert.SkipUnless(OperatorShell.IsMachinesRoot, "Volumes and containers need the machine's root.");
+        Assert.SkipUnless(RuntimeInformation.OSArchitecture == Architecture.X64, "The frozen image is for x86-64.");
+        return new FrozenNode(await NetLab.CreateAsync(1, TestContext.Current.CancellationToken));
+    }
+
+    /// <summary>Starts a node on the release's state. Returns the release's description, which today's must equal.</summary>
+    private static async Task<string> OpenAsync(FrozenNode node, string version, string before = "")
+    {
+        var described = await File.ReadAllTextAsync(Path.Combine(FrozenNode.Folder, version, "described.txt"), TestContext.Current.CancellationToken);
+        await node.UnpackAsync(version);
+        await node.RunAsync(before);
+        node.Start();
+        Assert.Equal(described, await node.RunAsync(Describe));
+        return described;
+    }
+}
