@@ -29,7 +29,6 @@ internal static class JobCalls
     public static string Describe(Exception problem) => problem switch
     {
         RpcException { StatusCode: StatusCode.FailedPrecondition } refusal => refusal.Status.Detail,
-        RpcException { StatusCode: StatusCode.Unimplemented } => "A node that it needs runs an earlier release. See 'crux members'.",
         RpcException or OperationCanceledException => "The connection to a node that it needs has ended. See 'crux members', and try again.",
         _ => problem.Message,
     };

@@ -3,6 +3,7 @@ using Crux.Hordes;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
+using Crux.Services;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
@@ -42,7 +43,7 @@ internal sealed class NodeConnection : IDisposable
             },
         });
         var signed = signer is null ? _channel.CreateCallInvoker() : _channel.Intercept(signer);
-        var invoker = Invoker = signed.Intercept(headers => Horde.Length == 0 ? headers : [.. headers, new(HordeNames.Header, Horde)]);
+        var invoker = Invoker = signed.Intercept(WithOwnHeaders);
         Operator = new Operator.OperatorClient(invoker);
         Reeve = new Reeve.ReeveClient(invoker);
         Rules = new RuleDesk.RuleDeskClient(invoker);
@@ -133,7 +134,17 @@ internal sealed class NodeConnection : IDisposable
     public async Task<ClaimedAuthority> GetAuthorityAsync(CancellationToken cancellationToken) =>
         _authority ??= new(await Operator.GetAuthorityAsync(new(), deadline: DateTime.UtcNow + _timeout, cancellationToken: cancellationToken));
 
-    /// <summary>The same, beside what the command's key has seen before.</summary>
+    /// <summary>Call it before work that an older node would do without this release's checks.</summary>
+    /// <exception cref="Failure">The node, or another live one, runs an earlier release.</exception>
+    public async Task DemandUpgradedFlockAsync(CancellationToken cancellationToken)
+    {
+        var flock = (await GetAuthorityAsync(cancellationToken)).Reply;
+        var node = flock.OldestNode.Length > 0 ? flock.OldestNode : "this node";
+        if (ProtocolVersion.FindRefusal($"The fulcrum on {node}", flock.Protocol, ProtocolVersion.Current) is { } refusal)
+            throw new Failure(ExitCode.Refused, $"{refusal} Until then, use the crux of its release.");
+    }
+
+    /// <summary>What the node says of operators and orders, beside what the command's key has seen before.</summary>
     /// <exception cref="Failure">The key or its files can't be used; the message says what to do.</exception>
     public async Task<OrderScrutiny> GetScrutinyAsync(string keyPath, CancellationToken cancellationToken)
     {
@@ -151,5 +162,13 @@ internal sealed class NodeConnection : IDisposable
     {
         _authority?.Dispose();
         _channel.Dispose();
+    }
+
+    private Metadata WithOwnHeaders(Metadata headers)
+    {
+        Metadata all = [.. headers, new(ProtocolVersion.Header, $"{ProtocolVersion.Current}")];
+        if (Horde.Length > 0)
+            all.Add(HordeNames.Header, Horde);
+        return all;
     }
 }

@@ -47,7 +47,7 @@ internal sealed class OverviewSource(NodeContext node)
             if (node.View.Current is { Leader: { } id } view && id != view.Self && view.Find(id) is { } leader)
                 return await new MonitorPeers.MonitorPeersClient(node.Peers.Connect(leader)).GetOverviewAsync(request, deadline: DateTime.UtcNow + LeaderLimit, cancellationToken: cancellationToken);
         }
-        catch (RpcException problem) when (problem.StatusCode is StatusCode.FailedPrecondition or StatusCode.Unimplemented)
+        catch (RpcException problem) when (problem.StatusCode is StatusCode.FailedPrecondition)
         {
             // Placement finds out why the leader has no proctor.
         }

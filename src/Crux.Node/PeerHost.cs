@@ -127,7 +127,7 @@ internal sealed class PeerHost : IAsyncDisposable
         }
         if (shown is null || PeerTls.NodeOf(shown) is not { } node || !_connections.TryAdd(node, connection))
         {
-            connection.Abort(new ConnectionAbortedException("The node has left the flock's view, or has too many connections."));
+            connection.Abort(new ConnectionAbortedException("The node has left the flock's view, is too old, or has too many connections."));
             return;
         }
         connection.Features.Get<MeteredHandshake>()?.Succeeded();

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Diagnostics;
+using Crux.Services;
 
 namespace Crux.Overlay;
 
@@ -11,12 +12,11 @@ internal static class BuildCheck
 
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(30), BusyPause = TimeSpan.FromMilliseconds(50);
 
-    private static readonly Version FirstWithPages = new(0, 3, 0);
 
     /// <summary>What is wrong and what to do; null if the build fits.</summary>
     public static async Task<string?> FindProblemAsync(string program, OverlayOrder order, string runningVersion, CancellationToken cancellationToken)
     {
-        const string Advice = "Publish the whole folder that deploy/build makes, from release 0.2.0 or later.";
+        const string Advice = "Publish the whole folder that deploy/build makes.";
         if (!File.Exists(program))
             return $"{order.Instance} has no executable '{order.Exec}'. {Advice}";
         if (ArchitectureOf(program) is { } built && ArchitectureOf("/proc/self/exe") is { } own && built != own)
@@ -25,20 +25,15 @@ internal static class BuildCheck
         var answer = await AskAsync(program, cancellationToken);
         if (ReleaseIn(answer) is not { } version)
             return $"{order.Instance} is not a fulcrum that runs here: 'fulcrum {OverlayRules.InfoCommand}' gave \"{answer}\". {Advice}";
+        if (ProtocolVersion.FindRefusal($"{order.Instance}, which is version {version},", ProtocolVersion.Of($"{version}")) is { } refusal)
+            return refusal;
         return !order.AllowOlder && version < ReleaseOf(runningVersion)
             ? $"{order.Instance} is version {version}, which is older than the running {runningVersion}. To downgrade, name it: --to {order.Instance}."
             : null;
     }
 
-    /// <summary>Why a build must not take over what the flock has stored; null if it may.</summary>
-    /// <param name="pagedObjects">The S3 objects whose records are in pages.</param>
-    public static async Task<string?> FindLossAsync(string program, int pagedObjects, CancellationToken cancellationToken) =>
-        pagedObjects > 0 && ReleaseIn(await AskAsync(program, cancellationToken)) is { } version && version < FirstWithPages
-            ? $"That build is version {version}, which would not see {pagedObjects} of the S3 objects. Stay on {FirstWithPages} or later."
-            : null;
-
     /// <summary>The numbers at the start of a version such as <c>0.2.0+fulcrum_3</c>.</summary>
-    public static Version? ReleaseOf(string version) => Version.TryParse(version.Split('+', '-', ' ')[0], out var release) ? release : null;
+    private static Version? ReleaseOf(string version) => Version.TryParse(version.Split('+', '-', ' ')[0], out var release) ? release : null;
 
     private static Version? ReleaseIn(string answer) =>
         answer.StartsWith(OverlayRules.InfoPrefix, StringComparison.Ordinal) ? ReleaseOf(answer[OverlayRules.InfoPrefix.Length..]) : null;

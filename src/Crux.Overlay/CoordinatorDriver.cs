@@ -8,7 +8,6 @@ namespace Crux.Overlay;
 internal sealed class CoordinatorDriver(NodeContext node, OverlayRolloutStore rollouts, OverlayReporter reporter)
 {
     private static readonly TimeSpan BusyPeriod = TimeSpan.FromMilliseconds(250), BlockedPeriod = TimeSpan.FromSeconds(1), IdlePeriod = TimeSpan.FromSeconds(5);
-    private static readonly Version FirstRelease = new(0, 2);
 
     private readonly Wakeup _wakeup = new(node.Clock.Time);
     private volatile NodeSurvey? _survey;
@@ -17,12 +16,9 @@ internal sealed class CoordinatorDriver(NodeContext node, OverlayRolloutStore ro
     /// <summary>The node whose turn it is; null also on a node that does not coordinate.</summary>
     public NodeId? Restarting => NodeId.TryParse(_turn, out var id) ? id : null;
 
-    public static bool HasOverlays(Member member) => BuildCheck.ReleaseOf(member.Version) >= FirstRelease;
-
-    /// <summary>The elected leader; if that runs release 0.1.0, the first member that runs a later one.</summary>
-    public static Member? CoordinatorOf(GroupSnapshot view) => view is { Grade: LeaderGrade.Fenced, Leader: { } id } && view.Find(id) is { } leader
-        ? view.Members.Prepend(leader).FirstOrDefault(member => member.Status == MemberStatus.Alive && HasOverlays(member))
-        : null;
+    /// <summary>The elected leader.</summary>
+    public static Member? CoordinatorOf(GroupSnapshot view) =>
+        view is { Grade: LeaderGrade.Fenced, Leader: { } id } && view.Find(id) is { Status: MemberStatus.Alive } leader ? leader : null;
 
     public async Task RunAsync(CancellationToken stopping)
     {

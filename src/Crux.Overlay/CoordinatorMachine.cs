@@ -28,10 +28,6 @@ internal sealed class CoordinatorMachine
         // Nodes outside the quorums go first, so a bad build fails where it costs least.
         var ready = open.Where(node => node.Stage == NodeStage.Ready && (node.Id != leader || open.Count == 1))
             .OrderBy(node => quorums.Count(quorum => quorum.Healthy.ContainsKey(node.Id))).ToList();
-        // A leader of release 0.1.0 renews no leases, which would stop every exclusive instance.
-        if (ready is [var last] && last.Id == leader
-            && nodes.FirstOrDefault(node => node.Stage == NodeStage.Unsupported && quorums.Any(quorum => quorum.Healthy.ContainsKey(node.Id))) is { } old)
-            return new(Obstacle: $"The leader is not restarted, because {old.Name} could succeed it and is too old to run lists. Upgrade {old.Name} by hand.");
         if (ready.Find(node => quorums.All(quorum => quorum.CanSpare(node.Id))) is { } next)
             return new(new OverlayRollout(rollout) { Turn = next.Id }, next.Id);
         return ready is not [var first, ..] ? new()

@@ -1,7 +1,5 @@
 using Crux.Node.Systems;
-using Crux.Pastiche.S3;
 using Crux.Picket;
-using Crux.Store;
 using Grpc.Core;
 
 namespace Crux.Overlay;
@@ -48,10 +46,7 @@ internal sealed class NodeOverlayDriver
         // Group info decides whose turn it is, so a deposed coordinator restarts nobody.
         var restart = request.Restart && (await _rollouts.ReadAsync(cancellationToken)).Rollout is var stored
             && stored.Order == request.Order && stored.Turn == _node.Facts.Id.ToString() && stored.IsActive();
-        var progress = Take(order, request.CheckOnly, restart);
-        return request.CheckOnly && progress.Stage == NodeStage.Ready && await FindLossAsync(order, cancellationToken) is { } loss
-            ? new NodeProgress { Stage = NodeStage.Refused, Reason = loss }
-            : progress;
+        return Take(order, request.CheckOnly, restart);
     }
 
     /// <summary>Confirms this build if it is on trial. It must first do all that the next update needs from it, and reach the launcher.</summary>
@@ -94,17 +89,6 @@ internal sealed class NodeOverlayDriver
                 return new NodeProgress { Stage = NodeStage.Refused, Reason = $"It can't store the order: {refused.Message}" };
             }
         }
-    }
-
-    private async Task<string?> FindLossAsync(OverlayOrder order, CancellationToken cancellationToken)
-    {
-        var program = order.Instance.Length > 0 ? _store.ProgramOf(order) : _host.FindImage();
-        if (program is null)
-            return null;
-        var pagedObjects = await S3Pages.CountObjectsAsync(_node.Get<IGroupInfo>(), cancellationToken);
-        // The last page may be gone only just now, and an earlier release would still refuse to start.
-        _node.DowngradeGuard?.Turn(isOn: pagedObjects > 0);
-        return await BuildCheck.FindLossAsync(program, pagedObjects, cancellationToken);
     }
 
     private async Task<bool> CanReadStoreAsync(CancellationToken cancellationToken)

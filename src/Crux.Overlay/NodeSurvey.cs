@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Crux.Node.Systems;
 using Crux.Placement;
 using Google.Protobuf;
-using Grpc.Core;
 
 namespace Crux.Overlay;
 
@@ -51,10 +50,6 @@ internal sealed class NodeSurvey(NodeContext node, ByteString order, bool checkO
             progress = await new OverlayPeers.OverlayPeersClient(node.Peers.Connect(member)).SyncAsync(
                 new SyncRequest { Order = order, CheckOnly = checkOnly, Restart = restart }, deadline: DateTime.UtcNow + CallLimit, cancellationToken: cancellationToken);
             progress = new NodeProgress { Stage = progress.Stage, Reason = string.Concat(progress.Reason.Take(MaxReasonChars)), LastOutput = string.Concat(progress.LastOutput.TakeLast(MaxOutputChars)) };
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            progress = new NodeProgress { Stage = NodeStage.Unsupported, Reason = "Its fulcrum is too old to update itself. Install release 0.2.0 or later on that machine." };
         }
         catch (Exception problem) when (PlacementFault.IsOfNetwork(problem))
         {

@@ -4,11 +4,4 @@ namespace Crux.Overlay;
 /// <param name="Build">The running build, as <see cref="OverlayRules.BuildOf"/> gives it.</param>
 /// <param name="IsHealthy">Whether all start-up steps are done and the flock's loop runs.</param>
 /// <param name="HandOver">Asks the process to stop the node and start the build that the stored state names.</param>
-public sealed record OverlayHost(string Build, Func<bool> IsHealthy, Action HandOver)
-{
-    /// <summary>The installed fulcrum, which is this process's parent while another build runs; null if it runs itself.</summary>
-    internal string? FindImage() => Build.Length == 0
-        ? null
-        : File.ReadLines("/proc/self/status").Where(line => line.StartsWith("PPid:", StringComparison.Ordinal))
-            .Select(line => $"/proc/{line[5..].Trim()}/exe").First();
-}
+public sealed record OverlayHost(string Build, Func<bool> IsHealthy, Action HandOver);

@@ -1,6 +1,5 @@
 using Crux.Node.Systems;
 using Crux.Pastiche.Cache;
-using Crux.Pastiche.S3;
 using Crux.Pastiche.Tasks;
 using Crux.Store;
 using Grpc.Core;
@@ -26,8 +25,6 @@ internal sealed class MaintenanceDriver(PasticheParts parts, PasticheOptions opt
             yield break;
         var collector = new Collector(info, parts, options.CollectionGrace, _time);
         yield return RepeatAsync(period, () => context.View.Current.Leader == context.Facts.Id, () => collector.RunAsync(stopping), stopping);
-        if (context.DowngradeGuard is { } guard)
-            yield return new PageGuardDriver(context, guard, parts.Store, parts.Reporter, period).RunAsync(stopping);
     }
 
     private Task TrimAsync(CancellationToken stopping)

@@ -19,12 +19,11 @@ internal static class PasticheFault
 
     /// <summary>Whether the peer itself gave a reason, so that trying again at once is of no use.</summary>
     public static bool IsAnswer(Exception problem) =>
-        problem is RpcException { StatusCode: StatusCode.FailedPrecondition or StatusCode.NotFound or StatusCode.DataLoss or StatusCode.Unimplemented };
+        problem is RpcException { StatusCode: StatusCode.FailedPrecondition or StatusCode.NotFound or StatusCode.DataLoss };
 
     /// <summary>Why a call to a peer failed, as a sentence.</summary>
     public static string Explain(Exception problem) => problem switch
     {
-        RpcException { StatusCode: StatusCode.Unimplemented } => "Its fulcrum is too old to hold files.",
         RpcException answer when IsAnswer(answer) => answer.Status.Detail,
         RpcException { StatusCode: StatusCode.Unknown } => "It answered with an error; see its log.",
         _ => "It did not answer.",

@@ -14,19 +14,12 @@ internal static class ExecCaller
         return CallAsync(launcher, command, chunks, cancellationToken);
     }
 
-    /// <param name="features">Those of the launcher, once it has answered.</param>
-    public static async IAsyncEnumerable<ExecOutput> RunOnTerminalAsync(
-        LauncherLink launcher, Func<IEnumerable<string>> features, ExecCall command, IAsyncEnumerable<TerminalInput> input,
-        [EnumeratorCancellation] CancellationToken cancellationToken)
+    public static IAsyncEnumerable<ExecOutput> RunOnTerminalAsync(
+        LauncherLink launcher, ExecCall command, IAsyncEnumerable<TerminalInput> input, CancellationToken cancellationToken)
     {
-        launcher.Demand();
-        await launcher.WhenAsync(1, cancellationToken);
-        if (!features().Contains(LauncherFeatures.Terminals))
-            throw new InstanceRefusedException("The node's launcher is older than release 0.3.0, and has no terminals. Leave out -t.");
         var requests = input.Where(part => part.Resize is not null || !part.Keys.IsEmpty)
             .Select(part => part.Resize is null ? new Request { Chunk = part.Keys } : new Request { Resize = part.Resize });
-        await foreach (var output in CallAsync(launcher, command, requests, cancellationToken))
-            yield return output;
+        return CallAsync(launcher, command, requests, cancellationToken);
     }
 
     private static async IAsyncEnumerable<ExecOutput> CallAsync(

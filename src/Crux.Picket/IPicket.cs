@@ -21,7 +21,7 @@ public interface IPicket
     /// <exception cref="InstanceRefusedException">This node can't run it: no such program, a fixed port in use, a full disk, no launcher.</exception>
     Task StartAsync(InstanceSpec spec, IReadOnlyList<string> paths, CancellationToken cancellationToken);
 
-    /// <summary>Unpacks an image that will start soon. With an older launcher it does nothing.</summary>
+    /// <summary>Unpacks an image that will start soon.</summary>
     /// <param name="paths">The local copies of the image's configuration and layers.</param>
     /// <exception cref="InstanceRefusedException">The image is malformed, the disk is full, or the launcher can't be reached.</exception>
     Task UnpackAsync(string image, IReadOnlyList<string> paths, CancellationToken cancellationToken);

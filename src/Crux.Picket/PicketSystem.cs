@@ -59,22 +59,21 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
 
     /// <inheritdoc/>
     public IEnumerable<string> Warnings =>
-        _warnings.Prepend(Consent.Problem).Prepend(_launcher.Problem ?? Last.NetworkProblem).Where(text => text.Length > 0);
+        _warnings.Prepend(Consent.Problem)
+            .Prepend(_launcher.Problem ?? LauncherVersion.FindRefusal(Last) ?? Last.NetworkProblem)
+            .Where(text => text.Length > 0);
 
     /// <summary>Whether this machine has the program that runs containers.</summary>
     public static bool HasContainerRuntime => Spawner.FindTool(Container.Runtime) is not null;
 
     /// <summary>Whether instances can have private networks here. A launcher that the node has yet to start will have the node's rights.</summary>
-    public bool HasPrivateNetworks =>
-        (Last.Revision > 0 ? Last.Features : (IEnumerable<string>)LauncherFeatures.Find(Libc.EffectiveUser() == 0 && InstanceUsers.Range.Count > 0))
-        .Contains(LauncherFeatures.PrivateNetwork);
+    public bool HasPrivateNetworks => Last.Revision > 0
+        ? Last.Features.Contains(LauncherVersion.PrivateNetworks)
+        : Libc.EffectiveUser() == 0 && InstanceUsers.Range.Count > 0 && NetworkTable.IsPossible;
 
     /// <summary>Those attributes of <see cref="NodeNeeds"/> that this node has.</summary>
     public IEnumerable<string> ContainerAttributes =>
-        NodeNeeds.Offered(
-            Last.Revision > 0 ? Last.Features : [LauncherFeatures.ImageSettings, LauncherFeatures.Latest],
-            ContainerInit.FindProgram() is not null,
-            Grants);
+        NodeNeeds.Offered(LauncherVersion.Of(Last), ContainerInit.FindProgram() is not null, Grants);
 
     /// <inheritdoc/>
     public IReadOnlyList<VolumeStatus> Volumes { get; private set; } = [];
@@ -173,9 +172,6 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         await _starts.WaitAsync(cancellationToken);
         try
         {
-            await _launcher.WhenAsync(1, cancellationToken);
-            if (!Last.Features.Contains(LauncherFeatures.EarlyUnpacking))
-                return;
             await using var call = await _launcher.OpenAsync(new Request { UnpackImage = image }, cancellationToken);
             await ArtifactSender.AnswerAsync(call, paths, cancellationToken);
         }
@@ -195,8 +191,7 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     /// <inheritdoc/>
     public IAsyncEnumerable<ExecOutput> ExecOnTerminalAsync(
         string id, IEnumerable<string> command, TerminalSpec terminal, IAsyncEnumerable<TerminalInput> input, CancellationToken cancellationToken) =>
-        ExecCaller.RunOnTerminalAsync(
-            _launcher, () => Last.Features, new ExecCall { Id = id, Command = { command }, Terminal = terminal }, input, cancellationToken);
+        ExecCaller.RunOnTerminalAsync(_launcher, new ExecCall { Id = id, Command = { command }, Terminal = terminal }, input, cancellationToken);
 
     /// <inheritdoc/>
     public async Task RemoveVolumeAsync(string id, CancellationToken cancellationToken)
@@ -269,8 +264,8 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
     private async Task LaunchAsync(InstanceSpec spec, IReadOnlyList<string> paths, long leaseMs, CancellationToken cancellationToken)
     {
         await _launcher.WhenAsync(1, cancellationToken);
-        if (LauncherFeatures.FindProblem(spec, Last.Features) is { } missing)
-            throw new InstanceRefusedException(missing);
+        if (LauncherVersion.FindRefusal(Last, LauncherVersion.NeededBy(spec)) is { } refusal)
+            throw new InstanceRefusedException(refusal);
         var start = new StartCall
         {
             Spec = spec,

@@ -5,9 +5,6 @@ namespace Crux.Scheduling;
 /// <summary>What follows from the messages between proctor and the deans.</summary>
 internal static class Assignments
 {
-    /// <summary>This release's <see cref="DeanReport.Level"/>.</summary>
-    public const uint Level = 1;
-
     /// <summary>The most instances on one node.</summary>
     public const int MaxPerNode = 1_000;
 
@@ -26,5 +23,5 @@ internal static class Assignments
         Equals(report.Inventory, other.Inventory) && report.Volumes.Equals(other.Volumes) && report.DiskUsers == other.DiskUsers
         && Equals(report.Moves, other.Moves) && report.Views.Equals(other.Views) && report.Followed.Equals(other.Followed)
         && report.Fetched.Equals(other.Fetched) && report.Prepared.Equals(other.Prepared)
-        && (report.Epoch, report.StoreId, report.Level, report.Restarted) == (other.Epoch, other.StoreId, other.Level, other.Restarted);
+        && (report.Epoch, report.StoreId, report.Restarted) == (other.Epoch, other.StoreId, other.Restarted);
 }

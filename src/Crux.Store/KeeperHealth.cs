@@ -3,7 +3,6 @@ using Crux.Store.Wire;
 namespace Crux.Store;
 
 /// <summary>Judges from the leader's figures whether a majority can rely on a keeper.</summary>
-/// <remarks>A leader of version 0.2.0 or older reports neither stalls nor disks. Such a keeper then shows only as silent or behind.</remarks>
 public static class KeeperHealth
 {
     /// <summary>Three heartbeats at the default timing.</summary>

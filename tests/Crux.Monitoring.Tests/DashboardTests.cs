@@ -66,11 +66,11 @@ public sealed class DashboardTests
         async Task<HttpStatusCode> AskAsync(HttpMethod method, string path, string secret, string header = "Accept", string value = "*/*") =>
             (await client.SendAsync(new(method, path) { Headers = { { "Authorization", $"Bearer {secret}" }, { header, value } } }, Cancel)).StatusCode;
 
-        Assert.Equal(HttpStatusCode.OK, await AskAsync(HttpMethod.Get, "/api/status", session));
-        Assert.Equal(HttpStatusCode.Unauthorized, await AskAsync(HttpMethod.Get, "/api/status", "guess"));
+        Assert.Equal(HttpStatusCode.OK, await AskAsync(HttpMethod.Get, "/api/v1/views/status", session));
+        Assert.Equal(HttpStatusCode.Unauthorized, await AskAsync(HttpMethod.Get, "/api/v1/views/status", "guess"));
         Assert.Equal(HttpStatusCode.Unauthorized, await AskAsync(HttpMethod.Post, "/api/session", usedLink.Split('=')[1]));
-        Assert.Equal(HttpStatusCode.BadRequest, await AskAsync(HttpMethod.Post, "/api/rollout?service=s1&action=revert", session));
+        Assert.Equal(HttpStatusCode.NotFound, await AskAsync(HttpMethod.Post, "/api/rollout?service=s1&action=revert", session));
         foreach (var (header, value) in new[] { ("Origin", "http://127.0.0.1:1"), ("Origin", "null"), ("Host", "other.example"), ("Sec-Fetch-Site", "same-site") })
-            Assert.Equal(HttpStatusCode.Forbidden, await AskAsync(HttpMethod.Get, "/api/status", session, header, value));
+            Assert.Equal(HttpStatusCode.Forbidden, await AskAsync(HttpMethod.Get, "/api/v1/views/status", session, header, value));
     }
 }

@@ -15,19 +15,6 @@ public sealed class CoordinatorTests
         Assert.Equal(spares, new Quorum("voters", health.Index().ToDictionary(it => $"{it.Index}", it => it.Item == '+'), nodes).CanSpare("0"));
 
     [Fact]
-    public void The_leader_waits_while_a_voter_of_the_first_release_could_succeed_it()
-    {
-        var nodes = Nodes(3);
-        (nodes[1].Stage, nodes[2].Stage) = (NodeStage.Done, NodeStage.Unsupported);
-        Assert.Contains("too old to run lists", Step().Obstacle);
-        nodes[2].Stage = NodeStage.Done;
-        Assert.Equal("0", Step().Restart);
-
-        CoordinatorStep Step() => new CoordinatorMachine().Step(
-            new OverlayRollout { Phase = OverlayPhase.Running }, nodes, "0", [new Quorum("voters", nodes.ToDictionary(it => it.Id, _ => true), 3)], Instant.Zero);
-    }
-
-    [Fact]
     public void A_silent_node_loses_its_turn_and_the_second_one_halts_the_update()
     {
         var (machine, nodes, rollout, now) = (new CoordinatorMachine(), Nodes(4), new OverlayRollout { Phase = OverlayPhase.Running }, Instant.Zero);

@@ -65,6 +65,7 @@ public sealed class NodeOverlayTests
     [InlineData("#!/bin/sh\necho fulcrum overlay 2 9.0.0", "is not a fulcrum")]
     [InlineData("#!/no/such/loader\n", "is not a fulcrum")]
     [InlineData("#!/bin/sh\necho fulcrum overlay 1 0.9.0", "--to fulcrum_1")]
+    [InlineData("#!/bin/sh\necho fulcrum overlay 1 0.2.0", "is too old")]
     public async Task A_build_that_does_not_fit_is_refused_with_the_cause(string content, string cause)
     {
         var program = Path.GetTempFileName();
@@ -72,20 +73,6 @@ public sealed class NodeOverlayTests
         var problem = await BuildCheck.FindProblemAsync(program, Order(1, 1), "0.10.0+fulcrum_7", TestContext.Current.CancellationToken);
         File.Delete(program);
         Assert.Contains(cause, problem);
-    }
-
-    [Theory]
-    [InlineData("0.2.0", 315, true)]
-    [InlineData("0.2.0", 0, false)]
-    [InlineData("0.3.0+fulcrum_2", 315, false)]
-    public async Task A_build_that_would_not_see_all_S3_objects_is_refused(string version, int pagedObjects, bool isRefused)
-    {
-        var program = Path.GetTempFileName();
-        File.WriteAllText(program, $"#!/bin/sh\necho fulcrum overlay 1 {version}");
-        File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        var problem = await BuildCheck.FindLossAsync(program, pagedObjects, TestContext.Current.CancellationToken);
-        File.Delete(program);
-        Assert.Equal(isRefused, problem?.Contains("would not see 315 of the S3 objects") == true);
     }
 
     private static NodeStage Take(NodeOverlay node, OverlayOrder order, bool checkOnly = false) =>

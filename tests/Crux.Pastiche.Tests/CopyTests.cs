@@ -87,18 +87,6 @@ public sealed class CopyTests
     }
 
     [Fact]
-    public async Task A_node_without_pastiche_is_left_out_with_a_warning()
-    {
-        await using var flock = new FileFlock(NoRepair, oldNode: "n3");
-        await flock.Nodes.StartAsync(3);
-
-        var reply = await flock.PutAsync(1, Content(1));
-
-        Assert.Equal([1, 2], flock.HoldersOf(Content(1)));
-        Assert.Contains("only 2 of its 3 copies", reply.Warning, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task Wrong_or_interrupted_uploads_leave_nothing_and_a_restart_keeps_complete_files()
     {
         await using var flock = new FileFlock(NoRepair);

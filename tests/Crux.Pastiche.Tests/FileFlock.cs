@@ -17,11 +17,10 @@ internal sealed class FileFlock : IAsyncDisposable
     private readonly ConcurrentDictionary<string, string> _folders = new();
 
     /// <param name="racks">One letter for each node.</param>
-    /// <param name="oldNode">The name of a node that has no pastiche.</param>
-    public FileFlock(TimeSpan repairDelay, string racks = "", string oldNode = "", Action<int, FileCacheOptions>? configure = null) => Nodes = new SystemsFlock(new SystemEntry("pastiche", context =>
+    public FileFlock(TimeSpan repairDelay, string racks = "", Action<int, FileCacheOptions>? configure = null) => Nodes = new SystemsFlock(new SystemEntry("pastiche", context =>
     {
         _folders[context.Facts.Name] = Path.Join(context.FlockDirectory, "pastiche");
-        return context.Facts.Name == oldNode ? new Nothing() : new PasticheSystem(context, new PasticheOptions { RepairDelay = repairDelay, MaintenancePeriod = TimeSpan.FromHours(1), FanOut = 2 });
+        return new PasticheSystem(context, new PasticheOptions { RepairDelay = repairDelay, MaintenancePeriod = TimeSpan.FromHours(1), FanOut = 2 });
     }))
     {
         Configure = (number, options) =>
@@ -97,9 +96,4 @@ internal sealed class FileFlock : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => Nodes.DisposeAsync();
-
-    private sealed class Nothing : INodeSystem
-    {
-        public Task RunAsync(CancellationToken stopping) => Task.Delay(Timeout.InfiniteTimeSpan, stopping);
-    }
 }

@@ -92,7 +92,18 @@ public sealed class ContainerRestrictionTests
             new() { Container = new() { Tmpfs = { new TmpfsSpec { Owner = new() } } } },
         ];
 
-        Assert.All(specs, spec => Assert.True(LauncherFeatures.NeedsLatest(spec), $"{spec}"));
-        Assert.False(LauncherFeatures.NeedsLatest(new() { Container = new() { Tmpfs = { new TmpfsSpec { Path = "/tmp", SizeBytes = 9 } } } }));
+        Assert.All(specs, spec => Assert.Equal(4u, LauncherVersion.NeededBy(spec)));
+        Assert.Equal(3u, LauncherVersion.NeededBy(new() { Container = new() { Tmpfs = { new TmpfsSpec { Path = "/tmp", SizeBytes = 9 } } } }));
+    }
+
+    [Fact]
+    public void A_launcher_of_the_last_release_lacks_only_what_is_new_and_an_older_one_is_refused()
+    {
+        var last = new Snapshot { Revision = 1, Features = { "gateway" } };
+
+        Assert.Null(LauncherVersion.FindRefusal(last));
+        Assert.Contains("too old: this needs release 0.4", LauncherVersion.FindRefusal(last, needed: 4));
+        Assert.Contains("too old: this needs release 0.3", LauncherVersion.FindRefusal(new() { Revision = 1 }));
+        Assert.Null(LauncherVersion.FindRefusal(new() { Revision = 1, Protocol = 4 }, needed: 4));
     }
 }

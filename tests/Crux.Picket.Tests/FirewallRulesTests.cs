@@ -51,7 +51,7 @@ public sealed class FirewallRulesTests
         var lines = PortConsent.FindClosed(spec, grants).Select(it => it.Line["publish ".Length..].Replace(' ', '-'));
         Assert.Equal(closed, string.Join(' ', lines));
 
-        var attributes = NodeNeeds.Offered([], hasInit: false, grants).ToList();
+        var attributes = NodeNeeds.Offered(0, hasInit: false, grants).ToList();
         var unmet = NodeNeeds.Of(spec).Where(need => need.Text.Contains("firewall") && !need.Attributes.Intersect(attributes).Any());
         Assert.Equal(closed.Split(' ').Length, unmet.Count());
         Assert.Empty(PortConsent.FindClosed(spec, [PortConsent.All]));

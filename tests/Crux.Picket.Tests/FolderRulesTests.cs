@@ -1,5 +1,4 @@
 using Crux.Picket.Launching;
-using Crux.Picket.Protocol;
 using static Crux.Picket.Tests.Lab.Specs;
 
 namespace Crux.Picket.Tests;
@@ -31,12 +30,11 @@ public sealed class FolderRulesTests
     }
 
     [Fact]
-    public void A_launcher_refuses_overlapping_paths_and_special_modes_and_an_old_one_is_not_asked()
+    public void A_launcher_refuses_overlapping_paths_and_special_modes()
     {
         var spec = Exec("a", "/bin/true").WithFile("conf/a", "");
 
         Assert.Contains("overlaps", SpecRules.FindProblem(spec.Clone().With(it => it.Folders.Add(new FolderSpec { Path = "conf" }))));
         Assert.Contains("0777 at most", SpecRules.FindProblem(spec.Clone().With(it => it.Files[0].Mode = 0x9ED)));
-        Assert.Contains("release 0.3.0", LauncherFeatures.FindProblem(spec.Clone().With(it => it.Files[0].Mode = 0x180), []));
     }
 }

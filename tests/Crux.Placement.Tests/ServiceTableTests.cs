@@ -75,28 +75,6 @@ public sealed class ServiceTableTests
         }
     }
 
-    [Fact]
-    public void Tables_are_written_only_when_no_expected_node_runs_the_earlier_release()
-    {
-        var flock = new SimulatedFlock(3);
-        flock.Nodes[2].Level = 0;
-        flock.Apply("run web1");
-        flock.Run(10);
-        flock.Nodes[2].PowerOff();
-        flock.Run(120);
-        flock.Apply("run web1 x2");
-        Assert.Null(flock.Proctor.Intent.Lists["shop"].Table);
-
-        flock.Nodes[2].Level = Assignments.Level;
-        flock.Nodes[2].PowerOn();
-        flock.Run(10);
-        var pids = flock.Pids("web1");
-        flock.Apply("run web1 x3");
-        flock.Run(10);
-        Assert.NotNull(flock.Proctor.Intent.Lists["shop"].Table);
-        Assert.Equal((3, 2), (flock.Serving("web1"), flock.Pids("web1").Intersect(pids).Count()));
-    }
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -137,7 +115,7 @@ public sealed class ServiceTableTests
                 .Select(serial => new Assignment { Serial = (ulong)serial });
             var share = new Share { Generation = (ulong)round, Assignments = { assignments }, Duties = new() { EnvoyValues = { values } } };
 
-            stream.Carry(share, Assignments.Level);
+            stream.Carry(share);
             Assert.Equal((share.Generation, values.Count), (stream.LastShare!.Generation, stream.LastShare.Duties.EnvoyValues.Count));
         }
     }

@@ -84,14 +84,11 @@ public sealed class WorkTests
         Assert.Equal(("done", 2, ""), (flock.Rollout.State, flock.Rollout.Summary.Number, flock.State.Services[0].RefusedChange));
     }
 
-    // Each list of release 0.2.0 goes to the node whole.
-    [Theory]
-    [InlineData(0u)]
-    [InlineData(1u)]
-    public void A_node_that_needs_more_documents_than_one_message_holds_gets_them_all(uint level)
+    // A list without a table goes to the node whole.
+    [Fact]
+    public void A_node_that_needs_more_documents_than_one_message_holds_gets_them_all()
     {
         var flock = new SimulatedFlock(1);
-        flock.Nodes[0].Level = level;
         for (var list = 0; list < 40; list++)
             flock.Apply($"run s{list} {{ exec \"/s\" }}\n#{new string('a', 250_000)}", name: $"l{list}", withTable: false);
         flock.Run(30);

@@ -28,19 +28,6 @@ public sealed class RaftLinkTests
         Assert.Equal(faults.Length + 1, _channel.Streams);
     }
 
-    [Fact]
-    public async Task A_node_of_release_0_2_0_is_asked_for_a_stream_once_until_it_restarts()
-    {
-        using var link = NewLink();
-        _channel.Fault = new RpcException(new Status(StatusCode.Unimplemented, ""));
-
-        Assert.Equal((2UL, 2UL), (await DeliverAsync(link), await DeliverAsync(link)));
-        Assert.Equal(1, _channel.Streams);
-
-        _channel = new();
-        Assert.Equal(1UL, await DeliverAsync(link));
-    }
-
     private static async Task<ulong> DeliverAsync(RaftLink link) =>
         (await link.DeliverAsync(null!, new RaftBatch { Messages = { new RaftMessage { Kind = RaftKind.Append } } })).Replica;
 

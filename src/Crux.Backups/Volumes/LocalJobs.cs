@@ -102,14 +102,12 @@ internal sealed class LocalJobs(NodeContext node, TargetStore targets)
 
     private void DemandMountSupport(Dictionary<string, string> mounts)
     {
-        if (mounts.Count > 0 && new SnapshotAccess(Picket).LacksMounts)
-            throw new BackupException($"Mounts need a newer launcher than that of {node.Facts.Name}. Run 'systemctl restart fulcrum-launcher' there.");
+        if (mounts.Count > 0 && new SnapshotAccess(Picket).MountRefusal is { } refusal)
+            throw new BackupException($"{node.Facts.Name} can't save or restore mounts. {refusal}");
     }
 
     private void DemandTools()
     {
-        if (new SnapshotAccess(Picket).IsLauncherTooOld)
-            throw new BackupException($"The launcher of {node.Facts.Name} is of an earlier release. Run 'systemctl restart fulcrum-launcher' there.");
         if (Spawner.FindTool(Restic.Program) is null)
             throw new BackupException($"restic is missing on {node.Facts.Name}. Run 'apt-get install restic' there.");
     }

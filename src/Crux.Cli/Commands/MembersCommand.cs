@@ -53,9 +53,7 @@ internal static class MembersCommand
 
     private static void Write(List<MemberInfo> members, bool withAttributes, Terminal terminal)
     {
-        // A node of release 0.1.0 reports no versions.
-        string[] version = members.Exists(member => member.Version.Length > 0) ? ["VERSION"] : [];
-        var table = new TextTable(["NAME", "ADDRESS", "STATUS", "RACK", .. version, "IN VIEW", ""]);
+        var table = new TextTable(["NAME", "ADDRESS", "STATUS", "RACK", "VERSION", "IN VIEW", ""]);
         foreach (var member in members)
         {
             table.Add(
@@ -63,7 +61,7 @@ internal static class MembersCommand
                 new Cell(member.Name, Tone.Strong), member.Address,
                 member.Unreachable ? new Cell("unreachable", Tone.Bad) : new Cell("alive", Tone.Good),
                 member.Rack.Length > 0 ? member.Rack : "-",
-                .. version.Select(_ => new Cell(member.Version)),
+                member.Version,
                 SpanText.Brief(member.InViewFor.ToTimeSpan()),
                 string.Join(", ", new[] { member.Leader ? "leader" : "", member.Self ? "this node" : "" }.Where(mark => mark.Length > 0)),
             ]);

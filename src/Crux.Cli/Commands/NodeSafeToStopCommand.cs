@@ -35,10 +35,7 @@ internal static class NodeSafeToStopCommand
         var members = (await node.Operator.ListMembersAsync(new ListMembersRequest(), call)).Members;
         var status = await node.Operator.GetStatusAsync(new GetStatusRequest(), call);
         var target = members.FirstOrDefault(member => NodeId.Read(member.NodeId.Span) == id);
-        // A node of release 0.2.0 gives only the names.
-        var voters = status.VoterDetails.Count > 0
-            ? status.VoterDetails.Select(voter => SeatOf(voter, members))
-            : status.Voters.Select(name => new Seat(name, members.FirstOrDefault(member => member.Name == name)));
+        var voters = status.VoterDetails.Select(voter => SeatOf(voter, members));
         string?[] verdicts = status.LeaderFenced && status.Voters.Count > 0
             ? await Task.WhenAll(
                 status.Voters.Count < status.VotersWanted

@@ -89,6 +89,7 @@ internal static class ProjectCommands
     private static async Task<(ProjectState, ProjectList)> ReadAsync(
         PlacementClient client, ComposeOptions project, CancellationToken cancellationToken)
     {
+        await client.Node.DemandUpgradedFlockAsync(cancellationToken);
         var state = await ProjectState.ReadAsync(client, ProjectList.NameOf(client.Run, project), cancellationToken);
         var list = new ProjectList(client.Run, project with { Stored = state.Stored });
         ProjectReport.Tell(client.Run, list.Translation.Messages.Where(IsNews));

@@ -8,21 +8,14 @@ namespace Crux.Cli.Dashboard;
 /// <summary>Who this server acts as, and why it may change nothing, if so. It only explains: the node decides at each call.</summary>
 /// <param name="Refusal">Empty if changes are allowed.</param>
 /// <param name="MaySteer">Whether rollouts may be steered, which needs what every change needs.</param>
-/// <param name="Audits">False on a node of release 0.2.0, which ignores the signatures of actions.</param>
+/// <param name="Audits">Always true.</param>
 internal sealed record AccessView(string Operator, string Role, string Refusal, bool MaySteer, bool Audits)
 {
     public static async Task<AccessView> ReadAsync(NodeConnection node, ApiTarget target, CallOptions within)
     {
         using var key = target.KeyPath is null ? null : OperatorOrders.Read(target.KeyPath);
-        AccessReply reply;
-        try
-        {
-            reply = await new HordeDesk.HordeDeskClient(node.Invoker).GetAccessAsync(new() { Key = ByteString.CopyFrom(key is null ? [] : key.PublicKey) }, within);
-        }
-        catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)
-        {
-            return new("", "", key is null ? ApiTarget.NoKey : "", MaySteer: key is not null, Audits: false);
-        }
+        var request = new AccessRequest { Key = ByteString.CopyFrom(key is null ? [] : key.PublicKey) };
+        var reply = await new HordeDesk.HordeDeskClient(node.Invoker).GetAccessAsync(request, within);
         var (needed, list) = node.Horde.Length > 0 ? ($"deploy in the horde {node.Horde}", "crux horde operator list") : ("operate", "crux operator list");
         var refusal = reply switch
         {

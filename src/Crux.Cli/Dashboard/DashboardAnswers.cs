@@ -1,4 +1,3 @@
-using Crux.Cli.Monitoring;
 using Crux.Intent.Muster;
 
 namespace Crux.Cli.Dashboard;
@@ -6,8 +5,6 @@ namespace Crux.Cli.Dashboard;
 /// <summary>The answers to the page that are not a node's messages.</summary>
 internal static class DashboardAnswers
 {
-    internal sealed record Problem(string Error);
-
     internal sealed record SignedIn(string Session);
 
     internal sealed record HordeChoices(string Fixed, List<string> Names);
@@ -19,6 +16,4 @@ internal static class DashboardAnswers
     internal sealed record MusterRow(MusterRecord Record, string Publisher, string Problem);
 
     internal sealed record IngressPage(Ingress.RoutesJson Overview, List<string> Troubles);
-
-    internal sealed record LogBatch(List<LogLine> Lines, List<string> Warnings);
 }

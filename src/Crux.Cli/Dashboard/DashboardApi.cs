@@ -8,7 +8,6 @@ using Crux.Monitoring;
 using Crux.Pastiche;
 using Crux.Placement;
 using Crux.Protos;
-using Crux.Scheduling;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using static Crux.Cli.Dashboard.DashboardAnswers;
@@ -16,40 +15,28 @@ using static Crux.Cli.Dashboard.DashboardAnswers;
 namespace Crux.Cli.Dashboard;
 
 /// <summary>Every question that the page asks the flock. None changes anything. The node checks the operator's role, as for any command.</summary>
-/// <remarks>Thread-safe. These are the views of the API, and the routes below <c>/api</c> of release 0.2.0.</remarks>
+/// <remarks>Thread-safe. These are the views of the API.</remarks>
 internal sealed class DashboardApi(CommandRun run, NodeConnection node, ApiTarget target)
 {
-    private const int TimelinePieces = 48, MaxRows = 500, TailLines = 100;
+    private const int TimelinePieces = 48, MaxRows = 500;
 
     private readonly PlacementClient _placement = new(run, node);
     private readonly MonitorClient _monitor = new(run, node);
 
-    public static Task FailAsync(HttpContext context, int status, string error)
-    {
-        if (!context.Response.HasStarted)
-            context.Response.StatusCode = status;
-        return SendAsync(context, new Problem(error));
-    }
-
-    public Task AnswerViewAsync(HttpContext context, string view) => AnswerAsync(context, $"GET /{view}", (code, wasDenied, message) =>
-        ApiServer.FailAsync(context, ApiFault.StatusOf(code, isRead: true, wasDenied), message, code));
-
-    public Task AnswerAsync(HttpContext context, string route) => AnswerAsync(context, route, (code, _, message) =>
-        FailAsync(context, code == ExitCode.Usage ? StatusCodes.Status400BadRequest : StatusCodes.Status502BadGateway, message));
-
-    private async Task AnswerAsync(HttpContext context, string route, Func<int, bool, string, Task> fail)
+    public async Task AnswerViewAsync(HttpContext context, string view)
     {
         try
         {
             // A dashboard that was started in a horde stays there.
-            if (node.Horde.Length == 0 && route != "GET /hordes" && HordeNames.Holds(Query(context, "horde")))
+            if (node.Horde.Length == 0 && view != "hordes" && HordeNames.Holds(Query(context, "horde")))
                 node.Horde = Query(context, "horde");
-            await (route == "GET /logs" ? SendLogsAsync(context) : SendAsync(context, await AskAsync(context, route)));
+            await SendAsync(context, await AskAsync(context, view));
         }
         catch (Exception problem) when (problem is RpcException or Failure && !context.RequestAborted.IsCancellationRequested)
         {
             var (code, message) = problem is RpcException rpc ? run.Explain(rpc) : (((Failure)problem).ExitCode, problem.Message);
-            await fail(code, problem is RpcException { StatusCode: StatusCode.PermissionDenied }, message);
+            var wasDenied = problem is RpcException { StatusCode: StatusCode.PermissionDenied };
+            await ApiServer.FailAsync(context, ApiFault.StatusOf(code, isRead: true, wasDenied), message, code);
         }
     }
 
@@ -62,35 +49,34 @@ internal sealed class DashboardApi(CommandRun run, NodeConnection node, ApiTarge
 
     private static string Query(HttpContext context, string name) => context.Request.Query[name].ToString();
 
-    private async Task<object> AskAsync(HttpContext context, string route)
+    private async Task<object> AskAsync(HttpContext context, string view)
     {
         var (service, cancel) = (Query(context, "service"), context.RequestAborted);
         var within = new CallOptions(deadline: DateTime.UtcNow + run.Timeout, cancellationToken: cancel);
-        return route switch
+        return view switch
         {
-            "GET /status" => await node.Operator.GetStatusAsync(new(), within),
-            "GET /hordes" => new HordeChoices(
+            "status" => await node.Operator.GetStatusAsync(new(), within),
+            "hordes" => new HordeChoices(
                 node.Horde, [.. (await new HordeDesk.HordeDeskClient(node.Invoker).ReadAsync(new() { Full = true }, within)).Hordes.Select(it => it.Name)]),
-            "GET /doctor" => await node.Operator.ExamineAsync(new(), within),
-            "GET /keepers" => await new Store.Wire.Info.InfoClient(node.Invoker).GetStatusAsync(new(), within),
-            "GET /members" => (await node.Operator.ListMembersAsync(new(), within)).Members
+            "doctor" => await node.Operator.ExamineAsync(new(), within),
+            "keepers" => await new Store.Wire.Info.InfoClient(node.Invoker).GetStatusAsync(new(), within),
+            "members" => (await node.Operator.ListMembersAsync(new(), within)).Members
                 .Select(it => new MemberRow(it.Name, it.Rack, it.Address, it.Version, it.Unreachable)).ToList(),
-            "GET /lost" => (await _monitor.Calls.ListLostAsync(new(), within)).Nodes.ToList(),
-            "GET /overview" => await _monitor.Calls.GetOverviewAsync(new() { Service = service, Node = Query(context, "node") }, within),
-            "GET /health" => await ReadHealthAsync(service, within),
-            "GET /access" => await AccessView.ReadAsync(node, target, within),
-            "GET /history" => await HistoryView.ReadAsync(_monitor, service, cancel),
-            "GET /volumes" => await ReadVolumesAsync(service, cancel),
-            "GET /ingress" => await ReadIngressAsync(within),
-            "GET /usage" => await SurveyAsync(context, Topic.Usage),
-            "GET /events" => await SurveyAsync(context, Topic.Events),
-            "GET /calls" => await SurveyAsync(context, Topic.Calls),
-            "GET /lists" => (await _placement.GetListsAsync(Query(context, "list"), cancel))
+            "lost" => (await _monitor.Calls.ListLostAsync(new(), within)).Nodes.ToList(),
+            "overview" => await _monitor.Calls.GetOverviewAsync(new() { Service = service, Node = Query(context, "node") }, within),
+            "health" => await ReadHealthAsync(service, within),
+            "access" => await AccessView.ReadAsync(node, target, within),
+            "history" => await HistoryView.ReadAsync(_monitor, service, cancel),
+            "volumes" => await ReadVolumesAsync(service, cancel),
+            "ingress" => await ReadIngressAsync(within),
+            "usage" => await SurveyAsync(context, Topic.Usage),
+            "events" => await SurveyAsync(context, Topic.Events),
+            "calls" => await SurveyAsync(context, Topic.Calls),
+            "lists" => (await _placement.GetListsAsync(Query(context, "list"), cancel))
                 .Select(it => new ListRow(it.Name, it.Revision, it.Signer, [.. it.Instances], it.Problem, it.Source)).ToList(),
-            "GET /muster" => (await MusterLookup.ListAsync(node, new(), cancel))
+            "muster" => (await MusterLookup.ListAsync(node, new(), cancel))
                 .Select(it => new MusterRow(it.Record, it.Entry.Publisher, it.Entry.Problem)).ToList(),
-            "GET /files" => await new FileDesk.FileDeskClient(node.Invoker).ListAsync(new(), within),
-            "POST /plan" => await PlanAsync(context),
+            "files" => await new FileDesk.FileDeskClient(node.Invoker).ListAsync(new(), within),
             _ => throw new Failure(ExitCode.Usage, "There is no such request."),
         };
     }
@@ -120,24 +106,5 @@ internal sealed class DashboardApi(CommandRun run, NodeConnection node, ApiTarge
         var overview = await Ingress.IngressCommand.CallsOf(_placement).GetStateAsync(new(), within);
         var troubles = overview.Troubles.Select(it => $"{it.Text} {it.Advice}").Append(overview.Unavailable).Where(text => text.Length > 0);
         return new(Ingress.RoutesJson.Of(overview), [.. troubles]);
-    }
-
-    private async Task<PreviewReply> PlanAsync(HttpContext context)
-    {
-        using var body = new StreamReader(context.Request.Body);
-        var list = await EditedList.ResolveAsync(_placement, Query(context, "list"), await body.ReadToEndAsync(context.RequestAborted), context.RequestAborted);
-        return await _placement.Calls.PreviewAsync(new() { List = list }, _placement.Options(context.RequestAborted));
-    }
-
-    // One line of JSON for each batch.
-    private async Task SendLogsAsync(HttpContext context)
-    {
-        var request = new LogRequest { Service = Query(context, "service"), Node = Query(context, "node"), Grep = Query(context, "grep"), TailLines = TailLines, Follow = true };
-        var warnings = new List<string>();
-        await foreach (var lines in MergedLogs.ReadAsync(_placement.Calls, request, warnings.Add, context.RequestAborted))
-        {
-            await SendAsync(context, new LogBatch([.. lines.TakeLast(MaxRows)], warnings));
-            warnings.Clear();
-        }
     }
 }

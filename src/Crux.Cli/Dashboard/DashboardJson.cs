@@ -7,7 +7,6 @@ using Crux.Monitoring;
 using Crux.Pastiche;
 using Crux.Placement;
 using Crux.Protos;
-using Crux.Scheduling;
 using Google.Protobuf;
 
 namespace Crux.Cli.Dashboard;
@@ -17,14 +16,12 @@ namespace Crux.Cli.Dashboard;
 [JsonSerializable(typeof(AccessView))]
 [JsonSerializable(typeof(HistoryView))]
 [JsonSerializable(typeof(Placement.VolumesJson))]
-[JsonSerializable(typeof(DashboardAnswers.Problem))]
 [JsonSerializable(typeof(DashboardAnswers.SignedIn))]
 [JsonSerializable(typeof(DashboardAnswers.HordeChoices))]
 [JsonSerializable(typeof(List<DashboardAnswers.MemberRow>))]
 [JsonSerializable(typeof(List<DashboardAnswers.ListRow>))]
 [JsonSerializable(typeof(List<DashboardAnswers.MusterRow>))]
 [JsonSerializable(typeof(DashboardAnswers.IngressPage))]
-[JsonSerializable(typeof(DashboardAnswers.LogBatch))]
 [JsonSerializable(typeof(List<HealthLineJson>))]
 [JsonSerializable(typeof(List<LostNode>))]
 [JsonSerializable(typeof(GetStatusReply))]
@@ -33,7 +30,6 @@ namespace Crux.Cli.Dashboard;
 [JsonSerializable(typeof(Overview))]
 [JsonSerializable(typeof(SurveyReply))]
 [JsonSerializable(typeof(FileListing))]
-[JsonSerializable(typeof(PreviewReply))]
 [JsonSerializable(typeof(IntentReply))]
 internal sealed partial class DashboardJson : JsonSerializerContext
 {

@@ -25,14 +25,12 @@ internal sealed class DashboardServer : IAsyncDisposable
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly DashboardGate _gate;
-    private readonly DashboardApi _views;
     private readonly ApiServer _api;
     private readonly WebApplication _app;
 
     private DashboardServer(IPEndPoint address, DashboardGate gate, DashboardApi views, ApiTarget target)
     {
         _gate = gate;
-        _views = views;
         _api = new(target, views, gate.HasPages ? "dashboard" : "api", _stopping.Token);
         FlockId = target.FlockId;
         var builder = WebApplication.CreateEmptyBuilder(new() { ApplicationName = "crux", ContentRootPath = AppContext.BaseDirectory });
@@ -94,7 +92,7 @@ internal sealed class DashboardServer : IAsyncDisposable
             ".html" => "text/html",
             _ => "text/plain",
         } + "; charset=utf-8";
-        await (file?.CopyToAsync(context.Response.Body) ?? DashboardApi.FailAsync(context, StatusCodes.Status404NotFound, "There is no such page."));
+        await (file?.CopyToAsync(context.Response.Body) ?? ApiServer.FailAsync(context, StatusCodes.Status404NotFound, "There is no such page."));
     }
 
     private Task AnswerAsync(HttpContext context)
@@ -103,9 +101,7 @@ internal sealed class DashboardServer : IAsyncDisposable
         headers.ContentSecurityPolicy = request.Path == "/terminal.html" ? TerminalPolicy : Policy;
         (headers.XContentTypeOptions, headers.CacheControl, headers["Cross-Origin-Opener-Policy"]) = ("nosniff", "no-store", "same-origin");
         var isVersioned = request.Path.StartsWithSegments(ApiRoutes.Prefix, out var route);
-        // The routes of release 0.2.0 have another form of errors.
-        Task FailAsync(int status, string message) =>
-            isVersioned || !_gate.HasPages ? ApiServer.FailAsync(context, status, message) : DashboardApi.FailAsync(context, status, message);
+        Task FailAsync(int status, string message) => ApiServer.FailAsync(context, status, message);
 
         if (!DashboardGate.IsSameOrigin(request))
             return FailAsync(StatusCodes.Status403Forbidden, "Requests from other origins are refused. Use the address 127.0.0.1 or localhost.");
@@ -116,7 +112,11 @@ internal sealed class DashboardServer : IAsyncDisposable
         if (rest == "/session" && HttpMethods.IsPost(request.Method) && _gate.SignIn(request) is { } session)
             return DashboardApi.SendAsync(context, new DashboardAnswers.SignedIn(session));
         if (_gate.IsSignedIn(request))
-            return isVersioned ? _api.AnswerAsync(context, route.Value ?? "") : _views.AnswerAsync(context, $"{request.Method} {rest}");
+        {
+            return isVersioned
+                ? _api.AnswerAsync(context, route.Value ?? "")
+                : FailAsync(StatusCodes.Status404NotFound, $"The routes begin with {ApiRoutes.Prefix}.");
+        }
         headers.WWWAuthenticate = "Bearer";
         return FailAsync(StatusCodes.Status401Unauthorized, _gate.HasPages
             ? "Each link works once. Open the newest one that 'crux dashboard' printed."

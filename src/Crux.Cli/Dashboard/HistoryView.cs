@@ -25,7 +25,6 @@ internal sealed record HistoryView(long UntilUnixMs, long StepMs, List<HistoryVi
 
     internal static HistoryView Of(long now, SurveyReply history, SurveyReply events)
     {
-        // A node of release 0.2.0 passes the others' points on without adding them.
         var points = HistoryPoints.Sum(history.History).Where(it => it.UnixMs > now - HistoryPoints.KeptMs && it.UnixMs <= now - SettleMs);
         var marks = events.Events.Reverse().Select(it => new Mark(it.UnixMs, KindOf(it), it.Text)).Where(mark => mark.Kind.Length > 0);
         var warnings = history.Warnings.Union(events.Warnings).Concat(events.Truncated ? ["Only the newest events are marked."] : []);

@@ -35,7 +35,7 @@ internal sealed class PeerCommand
             var hordes = new HordeAuthority(book, $"{flock.Reply.Bloc}/{flock.Reply.Flock}", key => key == flock.Root ? OperatorRole.Root : OperatorOrders.RosterOf(flock.Reply).Find(key)?.Role ?? OperatorRole.None);
             return book.Hordes.ContainsKey(horde) ? hordes.ListAccess()[horde] : null;
         }
-        catch (RpcException problem) when (problem.StatusCode is StatusCode.Unimplemented or StatusCode.FailedPrecondition)
+        catch (RpcException problem) when (problem.StatusCode is StatusCode.FailedPrecondition)
         {
             return null;
         }

@@ -60,7 +60,6 @@ internal static class InfoBackupCommands
         CommandRun run, NodeConnection node, OperatorKey root, Backup backup, CancellationToken cancellationToken)
     {
         var (flock, info) = ((await node.GetAuthorityAsync(cancellationToken)).Reply, new Store.Wire.Info.InfoClient(node.Invoker));
-        await RestoreReview.DemandHoldSupportAsync(node, cancellationToken);
         var present = await info.GetStatusAsync(new() { Local = true }, MusterLookup.Within(node, cancellationToken));
         var locked = await TryUnlockAsync(node, root, backup, cancellationToken);
         var order = RestoreOrders.Sign(root, flock.Lineage, backup, present, DateTimeOffset.UtcNow);
@@ -130,10 +129,7 @@ internal static class InfoBackupCommands
         var limited = new RestoredAccess(root, OperatorOrders.RosterOf(flock)).Limit(restored, known.Items, known.Revision);
         var isUnclaimed = ClaimRules.Withdraw(restored, known.IsWhole ? known.Items : null, Words.Hex(flock.Lineage));
         if (holds)
-        {
-            await RestoreReview.DemandHoldSupportAsync(node, cancellationToken);
             BackupContents.AddHold(restored, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        }
         else
         {
             await RestoreReview.ConfirmAsync(run, node, backup, cancellationToken);

@@ -12,20 +12,6 @@ internal static class RestoreReview
 {
     private const int MaxNamed = 20;
 
-    /// <summary>The first release whose proctor obeys a hold.</summary>
-    private static readonly Version FirstWithHold = new(0, 3);
-
-    /// <exception cref="Failure">A node would ignore the hold if it became the leader.</exception>
-    public static async Task DemandHoldSupportAsync(NodeConnection node, CancellationToken cancellationToken)
-    {
-        var members = (await node.Operator.ListMembersAsync(new(), node.Within(cancellationToken))).Members;
-        var old = members.FirstOrDefault(member =>
-            !Version.TryParse(member.Version.Split('+', '-')[0], out var version) || version < FirstWithHold);
-        if (old is not null)
-            throw new Failure(
-                ExitCode.Refused, $"Nothing was restored: {old.Name} runs a release that ignores --hold. Upgrade or stop it first.");
-    }
-
     /// <summary>Names what a restore without a hold would undo, and asks if somebody is at the terminal.</summary>
     /// <exception cref="Failure">The operator declines.</exception>
     public static async Task ConfirmAsync(CommandRun run, NodeConnection node, Backup backup, CancellationToken cancellationToken)

@@ -82,7 +82,7 @@ internal static class OverlayText
     {
         NodeStage.Done => Tone.Good,
         NodeStage.Failed or NodeStage.Refused => Tone.Bad,
-        NodeStage.Unknown or NodeStage.Unsupported => Tone.Warn,
+        NodeStage.Unknown => Tone.Warn,
         _ => Tone.Plain,
     };
 }

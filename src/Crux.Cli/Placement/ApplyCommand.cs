@@ -72,6 +72,7 @@ internal static class ApplyCommand
     public static async Task<IntentReply> SendAsync(
         PlacementClient client, Node.Security.OperatorKey key, ListBody body, long? revision, CancellationToken cancellationToken)
     {
+        await client.Node.DemandUpgradedFlockAsync(cancellationToken);
         var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
         var flockId = $"{flock.Bloc}/{flock.Flock}";
         var document = SignedDocument.Sign(key, ListFormat.Kind, flockId, body.ToByteArray());

@@ -51,7 +51,7 @@ internal static class LogsCommand
 
             Task<int> ReadAsync(PlacementClient client, CancellationToken stop) => parsed.GetValue(access)
                 ? Ingress.AccessLogs.ShowAsync(client, request, stop)
-                : ShowAsync(client, request, index, parsed.GetValue(times), stop);
+                : ShowAsync(client, request, parsed.GetValue(times), stop);
         });
         return command;
     }
@@ -60,15 +60,14 @@ internal static class LogsCommand
     public static (string Service, int? Index) Split(string name) =>
         name.LastIndexOf('.') is > 0 and var dot && int.TryParse(name.AsSpan(dot + 1), out var index) && !InstanceName.TryParse(name[..dot], out _, out _) ? (name[..dot], index) : (name, null);
 
-    private static async Task<int> ShowAsync(PlacementClient client, LogRequest request, int? index, bool withTimes, CancellationToken cancellationToken)
+    private static async Task<int> ShowAsync(PlacementClient client, LogRequest request, bool withTimes, CancellationToken cancellationToken)
     {
         var (run, name) = (client.Run, InstanceName.TryParse(request.Service, out var instance, out _) ? instance.Api : request.Service);
         await NodeNames.DemandUnambiguousAsync(client.Node, [request.Node], cancellationToken);
         void Warn(string text) => Paragraph.Write(run.Terminal.Error, run.Terminal, new Cell("!", Tone.Warn), text);
         await foreach (var lines in MergedLogs.ReadAsync(client.Calls, request, Warn, cancellationToken))
         {
-            // A node of release 0.2.0 sends the lines of all indexes.
-            foreach (var line in lines.Where(line => index is null || line.Index == index))
+            foreach (var line in lines)
             {
                 var at = line.UnixMs == 0 ? null : Words.At(line.UnixMs);
                 var origin = new Cell($"{(withTimes ? $"{at ?? "-"} " : "")}{name}.{line.Index} {line.Node} |", Tone.Faint);

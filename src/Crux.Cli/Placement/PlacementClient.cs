@@ -27,7 +27,7 @@ internal sealed class PlacementClient(CommandRun run, NodeConnection node)
     /// <summary>For a call that reaches group info.</summary>
     public CallOptions Options(CancellationToken cancellationToken) => MusterLookup.Within(node, cancellationToken);
 
-    /// <summary>The whole answer. If the request asks for a summary it is one, whatever the leader's release.</summary>
+    /// <summary>The whole answer. If the request asks for a summary it is one, also from a node without proctor.</summary>
     public async Task<PlacementState> GetStateAsync(StateRequest request, CancellationToken cancellationToken)
     {
         var state = new PlacementState();
@@ -35,9 +35,6 @@ internal sealed class PlacementClient(CommandRun run, NodeConnection node)
             state.MergeFrom(part);
         if (request.SummarizeAbove > 0)
             InstanceSummary.Ensure(state, request);
-        // A node of release 0.2.0 passes the tallies on without shortening their names.
-        foreach (var tally in node.Horde.Length > 0 ? state.ServiceTallies : [])
-            tally.Name = HordeNames.LocalOf(tally.Name);
         return state;
     }
 

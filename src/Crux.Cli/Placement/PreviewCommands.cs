@@ -26,6 +26,7 @@ internal static class PreviewCommands
                 return await ShowAsync(client, new() { List = body }, stop);
             }
             var file = await ListFile.ReadAsync(client, project.PathIn(client.Run), keyPath: null, stop);
+            await client.Node.DemandUpgradedFlockAsync(stop);
             var list = await file.ResolveAsync(client, keyPath: null, stop);
             // Before the preview, so that a change between the two makes the id stale, and not the plan.
             var planId = client.Run.IsJson ? ListConditions.PlanIdOf(list, (await client.GetListsAsync(file.Name, stop)).FirstOrDefault()) : null;

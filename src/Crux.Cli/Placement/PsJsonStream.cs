@@ -31,7 +31,7 @@ internal sealed class PsJsonStream(TextWriter output)
     {
         var warnings = new PsWarnings();
         PlacementState? head = null;
-        // A leader of release 0.2.0 sends its instances by node, so they have to be collected first.
+        // Without proctor a node sends its own instances, in no order.
         List<InstanceState> unordered = [];
         await foreach (var part in parts)
         {

@@ -32,11 +32,7 @@ internal static class SignedCall
         await foreach (var reply in call.ResponseStream.ReadAllAsync(cancellationToken))
         {
             if (sending is null && terminal is not null)
-            {
-                command.Terminal = reply.KnowsTerminals
-                    ? terminal.Begin()
-                    : throw new Failure(ExitCode.Refused, "The instance's node is older than release 0.3.0, and has no terminals. Leave out -t.");
-            }
+                command.Terminal = terminal.Begin();
             // Not awaited: a read from a keyboard can't be cancelled.
             sending ??= Task.Run(() => SendAsync(reply.Challenge), cancellationToken);
             if (reply.Output is { HasExitCode: true })

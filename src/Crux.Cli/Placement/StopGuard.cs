@@ -23,7 +23,7 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
     private List<UnreplacedStop> _moves = [];
     private StopQuery _query = new();
 
-    /// <summary>Why proctor could not be asked; null if it answered, or if it stops instances without an order.</summary>
+    /// <summary>Why proctor could not be asked; null if it answered.</summary>
     private string? _obstacle;
 
     /// <summary>Call it before the change.</summary>
@@ -34,7 +34,7 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
         var reply = await AskAsync(cancellationToken);
         _stops = [.. reply.Stops];
         _moves = [.. reply.Moves];
-        _obstacle = reply is { Unavailable.Length: > 0, IsUnguarded: false } ? reply.Unavailable : null;
+        _obstacle = reply.Unavailable.Length > 0 ? reply.Unavailable : null;
         if (_stops.Count > 0 && !run.AllowsStop)
             throw new Failure(ExitCode.No, StopText.Unchanged(_stops));
         reply.Warnings.ToList().ForEach(run.Warn);
@@ -94,7 +94,7 @@ internal sealed class StopGuard(CommandRun run, NodeConnection node)
         }
         catch (RpcException problem) when (problem.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied)
         {
-            // The node runs an earlier release, or will refuse the change itself.
+            // The node places no lists, or will refuse the change itself.
             return new StopReply();
         }
     }

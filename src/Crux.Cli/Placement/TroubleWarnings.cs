@@ -18,7 +18,6 @@ internal static class TroubleWarnings
         limit.CancelAfter(Limit);
         try
         {
-            // A leader of release 0.2.0 knows no summary, and no service has this name.
             var request = new StateRequest { OnlySummary = true, OnlyRefusal = true, Service = "-", IncludeTroubles = true };
             return Of(await client.GetStateAsync(request, limit.Token), client.Run.IsJson ? int.MaxValue : MaxExplained);
         }

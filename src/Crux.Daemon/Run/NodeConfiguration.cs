@@ -92,7 +92,7 @@ internal sealed class NodeConfiguration
             throw new FormatException($"{setting.Path} is '{role}': write the name of a role, View, Operate or Trust, or for the group None.");
     }
 
-    // Only a warning, because release 0.2.0 starts with such a value.
+    // Only a warning, because a stored settings file with such a value must keep working.
     private static IEnumerable<string> UnknownInEtcd(IConfigurationSection etcd) => etcd.Value is { Length: > 0 }
         ? [$"{etcd.Path} as a single value (it is a section, whose key Endpoints takes the addresses)"]
         : UnknownIn(etcd, typeof(EtcdOptions));

@@ -9,7 +9,7 @@ public static class ActionFormat
     /// <summary>The kind of its signed document.</summary>
     public const string Kind = "action v1";
 
-    /// <summary>The header that carries the document. A node of release 0.2.0 ignores it.</summary>
+    /// <summary>The header that carries the document.</summary>
     public const string Header = "crux-action-bin";
 
     /// <summary>What ties a signature to one request. It is empty for a stream of requests, which is null here.</summary>

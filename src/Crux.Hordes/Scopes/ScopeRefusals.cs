@@ -1,6 +1,6 @@
 namespace Crux.Hordes.Scopes;
 
-/// <summary>The refusals that <c>crux</c> recognizes by their text, which release 0.2.0 sends too.</summary>
+/// <summary>The refusals that <c>crux</c> recognizes by their text.</summary>
 public static class ScopeRefusals
 {
     /// <summary>A horde's key has named no horde. Only the caller knows whether its command can name one.</summary>

@@ -16,7 +16,7 @@ public static class AdmissionRules
     internal const string HostNetwork = "host-network", Mounts = "mounts", Devices = "devices", Capabilities = "capabilities";
     internal const string LinkLocal = "link-local";
 
-    /// <summary>The rules of release 0.2.0, which alone may be in <see cref="HordeSettings.Rules"/>. Never add one.</summary>
+    /// <summary>The rules that are stored in <see cref="HordeSettings.Rules"/>. Never add one.</summary>
     internal static IReadOnlyList<string> First { get; } = [OverQuota, OtherPublishers, Containers, AbsoluteExec, FixedPorts, NoLimits];
 
     /// <summary>The names of the rules.</summary>
@@ -29,7 +29,7 @@ public static class AdmissionRules
     public static string ModeOf(HordeSettings settings, string rule) =>
         TableOf(settings, rule).GetValueOrDefault(rule, rule is Containers or AbsoluteExec or FixedPorts or NoLimits ? Allow : Deny);
 
-    /// <summary>Sets a rule so that nodes of release 0.2.0 can still read the horde. An unknown rule makes the record invalid.</summary>
+    /// <summary>Sets a rule in the table that stores it.</summary>
     public static void SetMode(HordeSettings settings, string rule, string mode) => TableOf(settings, rule)[rule] = mode;
 
     /// <summary>An amount of "cpu", "memory" or "instances" in words.</summary>

@@ -11,7 +11,7 @@ internal static class NetworkMapper
 
     private static readonly NodeSet Capable = new NodeSet.Label(Attribute)
     {
-        Text = "'network private' needs nft and a launcher of release 0.3.0 that may make network namespaces",
+        Text = "'network private' needs nft and a launcher that may make network namespaces",
     };
 
     public static IReadOnlyList<NodeSet> NeedsOf(ProgramSettings program) => program.Network.IsPrivate ? [Capable] : [];

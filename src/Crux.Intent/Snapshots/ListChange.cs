@@ -41,12 +41,11 @@ internal sealed class ListChange
 
     public static ListChange Delete(IntentSnapshot intent, string name) => new(intent, name, list: null);
 
-    /// <param name="table">Null from the crux of release 0.2.0.</param>
+    /// <param name="table">Null stores the list whole, with its one signature.</param>
     public static ListChange Apply(IntentSnapshot intent, Document document, ServiceTable? table)
     {
         var list = default(AppliedList);
-        // A leader of release 0.2.0 would not see the table, and would take each service for changed.
-        if (table is not null && intent.Proctor is { TablesAllowed: true } && document.Parse(ListBody.Parser) is { } body)
+        if (table is not null && document.Parse(ListBody.Parser) is { } body)
         {
             var old = intent.Lists.GetValueOrDefault(HordeNames.Qualify(body.Horde, body.Name));
             var kept = ServiceTables.KeepSignatures(document, table, old, service => RunsAsListed(intent, old!, service));

@@ -24,7 +24,7 @@ internal sealed class VersionResolver(IntentSnapshot intent, Signatures signatur
         return isTrusted ? versions : versions with { Effective = null, Previous = null, Untrusted = versions };
     }
 
-    /// <summary>The service as the document describes it that an update names. The crux of release 0.2.0 names the whole list.</summary>
+    /// <summary>The service as the document describes it that an update names. An update that release 0.2.0 has stored names the whole list.</summary>
     public ListedService TiedTo(ListedService listed, UpdateBody update) =>
         intent.Lists.GetValueOrDefault(listed.List) is { Table: not null, Document: { } whole } && update.List == whole.Hash
             ? whole.List.Services.FirstOrDefault(service => service.Name == listed.Name) ?? listed

@@ -7,7 +7,6 @@ using Grpc.Core;
 namespace Crux.Monitoring.Usage;
 
 /// <summary>Answers <c>crux node disk</c>, for this node or by asking another. It needs no leader.</summary>
-/// <remarks>It is no survey: a node of release 0.2.0 would pass on a question that prunes for an operator who may only view.</remarks>
 internal sealed class NodeDisks(NodeContext node, SurveyDriver surveys)
 {
     public async Task<DiskReply> AskAsync(DiskRequest request, bool prune, ServerCallContext context)
@@ -23,9 +22,7 @@ internal sealed class NodeDisks(NodeContext node, SurveyDriver surveys)
         }
         catch (RpcException problem) when (problem.StatusCode != StatusCode.FailedPrecondition && !context.CancellationToken.IsCancellationRequested)
         {
-            throw Refusal(problem.StatusCode == StatusCode.Unimplemented
-                ? $"The fulcrum on {member.Name} is too old for this command. See 'crux update fulcrum'."
-                : $"{member.Name} did not answer. See 'crux doctor {member.Name}'.");
+            throw Refusal($"{member.Name} did not answer. See 'crux doctor {member.Name}'.");
         }
     }
 

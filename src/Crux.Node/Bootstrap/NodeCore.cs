@@ -24,9 +24,6 @@ internal sealed record NodeCore(NodeIdentity Identity, NodeDoors Doors, FlockDri
     /// <summary>The members, as every other part of the node sees them.</summary>
     public IMembership Members { get; init; } = Flock;
 
-    /// <inheritdoc cref="IDowngradeGuard"/>
-    public IDowngradeGuard? DowngradeGuard { get; init; }
-
     /// <summary>What the flock has told since <see cref="Memory"/> was read.</summary>
     public NewsQueues News { get; } = new(Flock);
 
@@ -88,7 +85,7 @@ internal sealed record NodeCore(NodeIdentity Identity, NodeDoors Doors, FlockDri
             var reporter = new BootReporter(loggers.CreateLogger(BootReporter.Category), events);
             foreach (var damage in memory.Problems.Concat(store.Problems))
                 reporter.Damaged(damage);
-            return new NodeCore(identity, doors, flock, memory) { OtherNetworks = plan.OtherNetworks, DowngradeGuard = store };
+            return new NodeCore(identity, doors, flock, memory) { OtherNetworks = plan.OtherNetworks };
         }
         catch (Exception problem)
         {

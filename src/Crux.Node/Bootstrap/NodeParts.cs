@@ -90,7 +90,6 @@ internal sealed class NodeParts : IAsyncDisposable
             Options = options,
             Facts = facts,
             FlockDirectory = FlockStore.DirectoryOf(options.StateDirectory, new BlocId(options.Bloc), options.Flock),
-            DowngradeGuard = core.DowngradeGuard,
             View = view,
             Peers = _channels,
             Certificate = identity.Certificate,

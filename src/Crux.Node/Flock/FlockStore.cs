@@ -12,29 +12,24 @@ namespace Crux.Node.Flock;
 /// <remarks>
 /// A file: magic (4), version (1), kind (1), two zero bytes, length of the content (4), content, CRC-32C of all before (4), big-endian.
 /// Each write replaces the whole file and survives a power cut at any point; see <see cref="DurableFile"/>. Thread-safe for different kinds.
-/// Version 2 has the same layout. The birth file has it while the <see cref="IDowngradeGuard"/> is on, because every release reads that file.
+/// Release 0.3.0 also wrote the birth file with version 2, which has the same layout.
 /// </remarks>
-public sealed class FlockStore : IDisposable, IDowngradeGuard
+public sealed class FlockStore : IDisposable
 {
     /// <summary>The directory below the state directory.</summary>
     public const string DirectoryName = "flock";
 
-    private const byte Version = 1, GuardedVersion = 2;
+    private const byte Version = 1, OtherBirthVersion = 2;
     private const int HeadBytes = 12;
     private const int SumBytes = sizeof(uint);
     private const UnixFileMode OwnDirectory = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     private readonly string _directory;
     private readonly StateLock _lock;
-    private readonly Lock _birthGate = new();
-    private ReadOnlyMemory<byte>? _birth;
-    private volatile bool _isGuarded;
 
     private FlockStore(string directory, StateLock held, FlockMemory memory, List<string> problems)
     {
         (_directory, _lock, Memory, Problems) = (directory, held, memory, problems);
-        _birth = memory.Of(DurableKind.Birth);
-        _isGuarded = _birth is not null && File.ReadAllBytes(PathOf(DurableKind.Birth))[4] == GuardedVersion;
     }
 
     /// <summary>What was on disk when this store was opened.</summary>
@@ -42,8 +37,6 @@ public sealed class FlockStore : IDisposable, IDowngradeGuard
 
     /// <summary>Damaged files that the node can start without, a sentence each.</summary>
     public IReadOnlyList<string> Problems { get; }
-
-    bool IDowngradeGuard.IsOn => _isGuarded;
 
     private static ReadOnlySpan<byte> Magic => "cxfl"u8;
 
@@ -116,34 +109,9 @@ public sealed class FlockStore : IDisposable, IDowngradeGuard
     /// <exception cref="IOException">The disk refuses, or the directory may not be written; the state before is as it was.</exception>
     public void Write(DurableKind kind, ReadOnlySpan<byte> content)
     {
-        if (kind != DurableKind.Birth)
-        {
-            Write(kind, Version, content);
-            return;
-        }
-        lock (_birthGate)
-        {
-            Write(kind, _isGuarded ? GuardedVersion : Version, content);
-            _birth = content.ToArray();
-        }
-    }
-
-    void IDowngradeGuard.Turn(bool isOn)
-    {
-        lock (_birthGate)
-        {
-            if (isOn == _isGuarded || _birth is not { } birth)
-                return;
-            Write(DurableKind.Birth, isOn ? GuardedVersion : Version, birth.Span);
-            _isGuarded = isOn;
-        }
-    }
-
-    private void Write(DurableKind kind, byte version, ReadOnlySpan<byte> content)
-    {
         var file = new byte[HeadBytes + content.Length + SumBytes];
         Magic.CopyTo(file);
-        (file[4], file[5]) = (version, (byte)kind);
+        (file[4], file[5]) = (Version, (byte)kind);
         BinaryPrimitives.WriteInt32BigEndian(file.AsSpan(8), content.Length);
         content.CopyTo(file.AsSpan(HeadBytes));
         BinaryPrimitives.WriteUInt32BigEndian(file.AsSpan(^SumBytes), SumOf(file.AsSpan(..^SumBytes)));
@@ -213,7 +181,7 @@ public sealed class FlockStore : IDisposable, IDowngradeGuard
         var file = File.ReadAllBytes(path);
         if (file.Length < HeadBytes + SumBytes || !file.AsSpan(0, 4).SequenceEqual(Magic) || file[5] != (byte)kind)
             throw Damaged(path, kind, "it is no file of this kind");
-        if (file[4] != Version && (kind, file[4]) != (DurableKind.Birth, GuardedVersion))
+        if (file[4] != Version && (kind, file[4]) != (DurableKind.Birth, OtherBirthVersion))
             throw new NodeStartException($"{path} was written by a later version of Crux, and this one can't read it: install that version again.");
         if (BinaryPrimitives.ReadInt32BigEndian(file.AsSpan(8)) != file.Length - HeadBytes - SumBytes
             || BinaryPrimitives.ReadUInt32BigEndian(file.AsSpan(^SumBytes)) != SumOf(file.AsSpan(..^SumBytes)))

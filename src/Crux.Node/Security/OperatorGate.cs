@@ -1,6 +1,7 @@
 using System.Globalization;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
+using Crux.Services;
 using Crux.Services.Hordes;
 using Crux.Services.Operator;
 using Google.Protobuf.Reflection;
@@ -36,6 +37,12 @@ internal sealed class OperatorGate(
     /// <summary>Passes a call on, or answers it with why not.</summary>
     public Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
+        if (uint.TryParse(context.Request.Headers[ProtocolVersion.Header], CultureInfo.InvariantCulture, out var version)
+            && ProtocolVersion.FindRefusal("This crux", version) is { } refusal)
+        {
+            BareAnswer.Refuse(context, StatusCode.FailedPrecondition, refusal);
+            return Task.CompletedTask;
+        }
         var path = context.Request.Path.Value ?? "";
         var session = context.Features.Get<OperatorSession>();
         var needed = (session, path) switch

@@ -89,7 +89,7 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
     {
         var options = tls.ClientFor(member.Id);
         options.ApplicationProtocols = [SslApplicationProtocol.Http11];
-        var stream = new SslStream(await ReachAsync(member.Address, cancellationToken));
+        var stream = new SslStream(await ReachAsync(member, cancellationToken));
         try
         {
             await stream.AuthenticateAsClientAsync(options, cancellationToken);
@@ -155,7 +155,7 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
             KeepAlivePingTimeout = KeepAliveTimeout,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             SslOptions = tls.ClientFor(member.Id),
-            ConnectCallback = (_, cancellation) => DialAsync(member.Address, pace, cancellation),
+            ConnectCallback = (_, cancellation) => DialAsync(member, pace, cancellation),
         };
         var channel = GrpcChannel.ForAddress($"https://{member.Address}", new GrpcChannelOptions
         {
@@ -166,22 +166,24 @@ internal sealed class PeerChannels(PeerTls tls, NetAddress own, Action<IReadOnly
         return new Peer(member.Id, member.Incarnation, member.Address, channel, channel.CreateCallInvoker());
     }
 
-    private async ValueTask<Stream> DialAsync(NetAddress address, DialPace pace, CancellationToken cancellation)
+    private async ValueTask<Stream> DialAsync(Member member, DialPace pace, CancellationToken cancellation)
     {
         TimeSpan wait;
         lock (_gate)
             wait = _view is null ? TimeSpan.Zero : pace.WaitFor(MonotonicClock.System.Now(), _view, Random.Shared.NextDouble());
         await Task.Delay(wait, cancellation);
-        return await ReachAsync(address, cancellation);
+        return await ReachAsync(member, cancellation);
     }
 
-    private async ValueTask<Stream> ReachAsync(NetAddress address, CancellationToken cancellation)
+    private async ValueTask<Stream> ReachAsync(Member member, CancellationToken cancellation)
     {
+        if (ProtocolVersion.FindRefusal(member) is { } refusal)
+            throw new IOException(refusal);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(ReachLimit);
         try
         {
-            return new NetworkStream(await network.ConnectAsync(own, address, limit.Token), ownsSocket: true);
+            return new NetworkStream(await network.ConnectAsync(own, member.Address, limit.Token), ownsSocket: true);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

@@ -1,3 +1,4 @@
+using Crux.Services;
 using Microsoft.AspNetCore.Connections;
 
 namespace Crux.Node.Security;
@@ -22,12 +23,12 @@ internal sealed class PeerConnections(IGroupView view)
         }
     }
 
-    /// <summary>Takes a connection in; false where its node has left the view since the handshake, or has too many.</summary>
+    /// <summary>Takes a connection in; false where its node has left the view since the handshake, is too old, or has too many.</summary>
     public bool TryAdd(NodeId node, ConnectionContext connection)
     {
         lock (_gate)
         {
-            if (view.Current.Find(node) is null)
+            if (view.Current.Find(node) is not { } member || ProtocolVersion.FindRefusal(member) is not null)
                 return false;
             if (!_byNode.TryGetValue(node, out var connections))
                 _byNode.Add(node, connections = []);

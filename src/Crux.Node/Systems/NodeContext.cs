@@ -1,5 +1,4 @@
 using System.Security.Cryptography.X509Certificates;
-using Crux.Node.Flock;
 using Crux.Services;
 using Crux.Services.Health;
 using Crux.Services.Operator;
@@ -21,9 +20,6 @@ public sealed class NodeContext
 
     /// <summary>This flock's folder in the state directory. A system keeps its files in a subfolder of its own.</summary>
     public required string FlockDirectory { get; init; }
-
-    /// <summary>Keeps earlier releases away from that folder; null for a node without one.</summary>
-    public IDowngradeGuard? DowngradeGuard { get; init; }
 
     /// <summary>Members and leader.</summary>
     public required IGroupView View { get; init; }

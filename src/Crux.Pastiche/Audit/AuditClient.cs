@@ -1,7 +1,6 @@
 using Crux.Node.Systems;
 using Crux.Services.Operator;
 using Crux.Store;
-using Grpc.Core;
 
 namespace Crux.Pastiche.Audit;
 
@@ -28,8 +27,7 @@ internal static class AuditClient
         }
         catch (Exception problem) when (PasticheFault.IsCallFailure(problem))
         {
-            // A leader of release 0.2.0 makes no audit.
-            return problem is RpcException { StatusCode: StatusCode.Unimplemented } ? [] : [AuditFindings.NoAnswer];
+            return [AuditFindings.NoAnswer];
         }
         finally
         {

@@ -9,7 +9,7 @@ internal static class S3Limits
     /// <summary>The keys and metadata of all objects, before compression.</summary>
     public const int MaxIndexBytes = 40 << 20;
 
-    /// <summary>The limits of release 0.2.0. Records beyond them go into pages.</summary>
+    /// <summary>So many records have a key of their own. Further ones go into pages.</summary>
     public const int MaxUnpagedObjects = 10_000, MaxUnpagedBytes = 8 << 20;
 
     public const int MaxBuckets = 100, MaxAccessKeys = 100, MaxEndpoints = 16;

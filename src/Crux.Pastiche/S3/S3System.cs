@@ -26,7 +26,7 @@ public sealed class S3System : INodeSystem, IDisposable
     public S3System(NodeContext context)
     {
         (_context, _pastiche) = (context, context.Get<PasticheSystem>().Parts);
-        _index = new ObjectIndex(context.Get<IGroupInfo>(), context.Clock.Time, context.Facts.Id) { FindOldNode = FindOldNode };
+        _index = new ObjectIndex(context.Get<IGroupInfo>(), context.Clock.Time, context.Facts.Id);
         _pastiche.Retention.KeepInFlock(_index.ListReferencesAsync);
         _endpoint = context.Options.S3.EndPoint is null ? null : Open();
         _directory = new EndpointDirectory(context, _pastiche.Network, _endpoint?.Description);
@@ -73,8 +73,6 @@ public sealed class S3System : INodeSystem, IDisposable
         _endpoint?.Handler.Dispose();
         _index.Dispose();
     }
-
-    private string? FindOldNode() => _context.View.Current.Members.FirstOrDefault(member => member.Version is ['0', '.', '1' or '2', '.', ..])?.Name;
 
     private (S3Handler, S3Listener, S3Endpoint) Open()
     {

@@ -49,9 +49,6 @@ internal sealed class LocalTasks(FileStore store, Verifier verifier, Fetcher fet
     private async Task<string> RemoveAsync(CachedFile file, FileTask task, CancellationToken cancellationToken)
     {
         bool MayGo() => task.Action != FileAction.Collect || (store.MarksOf(file.Sum) == FileMarks.None && !WasUsedLately(file.Sum));
-        // A leader of release 0.2.0 sees only some S3 objects, and would have the files of the others deleted.
-        if (task is { Action: FileAction.Collect, KnowsPages: false })
-            throw new IOException("Files are collected again once the leader is upgraded.");
         if (store.FindReasonToKeep(file.Sum) is { } reason)
             throw new IOException(reason);
         if (task.Action == FileAction.Evict)

@@ -22,7 +22,7 @@ internal sealed class CopyPromise(NodeContext node)
         var copies = replication.Holders.Count;
         var reason = replication.Failures is { Length: > 0 } failures
             ? $". {failures}"
-            : ", because other nodes are down, unreachable or run an older fulcrum.";
+            : ", because other nodes are down or unreachable.";
         return copies >= Copies
             ? null
             : $"The file has only {copies} of its {Copies} copies{reason} The flock makes the rest when it can. See 'crux status'.";

@@ -32,7 +32,7 @@ internal sealed class Replication(Checksum sum, long sizeBytes, IEnumerable<Hold
     public IReadOnlyList<Holder> Holders => _holders;
 
     /// <summary>Why nodes did not take their copy, in sentences; empty if none failed. Read it after the run.</summary>
-    public string Failures => string.Join(' ', _failures.Where(pair => !IsTooOld(pair.Key)).Take(PasticheLimits.Copies)
+    public string Failures => string.Join(' ', _failures.Take(PasticheLimits.Copies)
         .Select(pair => $"{pair.Value.Name}: {PasticheFault.Explain(pair.Value.Problem)}"));
 
     /// <summary>How long one copy of this size may take.</summary>
@@ -48,7 +48,7 @@ internal sealed class Replication(Checksum sum, long sizeBytes, IEnumerable<Hold
         var retries = 0;
         while (true)
         {
-            var others = FileNetwork.LiveMembers(network.View.Current).Where(member => !Holds(member) && !IsTooOld(member.Id)).ToList();
+            var others = FileNetwork.LiveMembers(network.View.Current).Where(member => !Holds(member)).ToList();
             var missing = Math.Min(PasticheLimits.Copies - _holders.Length, others.Count);
             if (missing <= 0)
                 return;
@@ -57,7 +57,7 @@ internal sealed class Replication(Checksum sum, long sizeBytes, IEnumerable<Hold
             var targets = CopyPlan.Choose(sum, racks, untried.Where(member => likely.Contains(member.Id.ToString())), missing) is { Count: > 0 } known
                 ? known
                 : CopyPlan.Choose(sum, racks, untried, missing);
-            if (targets.Count > 0 && _failures.Keys.Count(node => !IsTooOld(node)) < MaxFailures)
+            if (targets.Count > 0 && _failures.Count < MaxFailures)
                 await CopyAsync(targets, cancellationToken);
             else if (retries++ < MaxRetries && ForgetBriefFailures())
                 await Task.Delay(RetryPause, network.Time, cancellationToken);
@@ -69,8 +69,6 @@ internal sealed class Replication(Checksum sum, long sizeBytes, IEnumerable<Hold
     }
 
     private bool Holds(Member member) => Array.Exists(_holders, holder => holder.NodeId == member.Id.ToString());
-
-    private bool IsTooOld(NodeId node) => _failures.TryGetValue(node, out var failure) && failure.Problem is RpcException { StatusCode: StatusCode.Unimplemented };
 
     private bool ForgetBriefFailures()
     {

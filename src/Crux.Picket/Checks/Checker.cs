@@ -66,7 +66,7 @@ internal sealed class Checker(LauncherLink launcher, IPAddress node, TimeProvide
         return checking.IsCompleted || cancellationToken.IsCancellationRequested;
     }
 
-    // The checks don't wait for it. If it fails, as with a launcher of release 0.2.0, the next daemon takes the process for a new one.
+    // The checks don't wait for it. If it fails, the next daemon takes the process for a new one.
     private async Task RecordPassAsync(InstanceView instance, CancellationToken cancellationToken)
     {
         Task asking = launcher.AskAsync(new Request { Passed = new() { Id = instance.Spec.Id, Run = instance.State.Runs } }, cancellationToken);

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
+using Crux.Services;
 
 namespace Crux.Picket.Checks;
 
@@ -43,7 +44,7 @@ internal static class InsideSockets
             using (var folder = Libc.Open(launcherFolder, Libc.PathOnly))
                 socket.Connect(Wire.EndPoint(folder));
             using var stream = new NetworkStream(socket) { ReadTimeout = LimitMs };
-            stream.Write(Wire.Frame(new Request { Version = Wire.Version, Level = Wire.Level, Sockets = call }));
+            stream.Write(Wire.Frame(new Request { Version = Wire.Version, Protocol = ProtocolVersion.Current, Sockets = call }));
             var reply = Wire.Read(Reply.Parser, stream, Wire.MaxReplyBytes);
             return reply.Descriptors ? Descriptors.Receive(socket) : throw new InstanceRefusedException(reply.Problem);
         }

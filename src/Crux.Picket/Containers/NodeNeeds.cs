@@ -1,5 +1,6 @@
 using Crux.Picket.Networks;
 using Crux.Picket.Protocol;
+using Crux.Services;
 
 namespace Crux.Picket.Containers;
 
@@ -8,13 +9,16 @@ public static class NodeNeeds
 {
     private const string InitAttribute = "container-init", ConsentPrefix = "consent ";
 
+    /// <summary>Every node has it, because a leader of the release before places containers only there.</summary>
+    private const string ImageSettings = "image-settings";
+
+    private const string CurrentLauncher = "launcher-0.4";
+
     /// <summary>For each need: the attributes of which a node must have one, and why a node without is left out.</summary>
     public static IEnumerable<(IEnumerable<string> Attributes, string Text)> Of(InstanceSpec spec)
     {
-        if (LauncherFeatures.NeedsImageSettings(spec))
-            yield return ([LauncherFeatures.ImageSettings], "its container settings or 'ulimit' need a launcher of release 0.3.0");
-        if (LauncherFeatures.NeedsLatest(spec))
-            yield return ([LauncherFeatures.Latest], "its settings need a newer launcher than the node's");
+        if (LauncherVersion.NeededBy(spec) == ProtocolVersion.Current)
+            yield return ([CurrentLauncher], "its settings need a newer launcher than the node's");
         if (spec.Container is { Init: true })
             yield return ([InitAttribute], $"its init needs {ContainerInit.Program}, which is not installed ('init off' does without)");
         foreach (var grants in ConsentRules.NeedsOf(spec.Container))
@@ -28,13 +32,13 @@ public static class NodeNeeds
 
     /// <summary>Whether an attribute is one of these, and not an operator's.</summary>
     internal static bool IsOwn(string attribute) =>
-        attribute is InitAttribute or LauncherFeatures.ImageSettings or LauncherFeatures.Latest
-        || attribute.StartsWith(ConsentPrefix, StringComparison.Ordinal);
+        attribute is InitAttribute or ImageSettings or CurrentLauncher || attribute.StartsWith(ConsentPrefix, StringComparison.Ordinal);
 
     /// <summary>The attributes of a node.</summary>
-    internal static IEnumerable<string> Offered(IEnumerable<string> features, bool hasInit, IEnumerable<string> grants) =>
+    internal static IEnumerable<string> Offered(uint launcherVersion, bool hasInit, IEnumerable<string> grants) =>
     [
-        .. features.Where(feature => feature is LauncherFeatures.ImageSettings or LauncherFeatures.Latest),
+        ImageSettings,
+        .. launcherVersion >= ProtocolVersion.Current ? [CurrentLauncher] : Array.Empty<string>(),
         .. hasInit ? [InitAttribute] : Array.Empty<string>(),
         .. grants.Select(grant => ConsentPrefix + grant),
     ];

@@ -30,7 +30,7 @@ internal sealed class GatewayHost : IDisposable
     private readonly ListenerDriver _listeners;
     private readonly IngressPorts _ingress;
 
-    private GatewayHost(string launcherFolder, GatewayFolder folder, Predecessor predecessor, HttpSide.Starter? http, CancellationToken stopping)
+    private GatewayHost(string launcherFolder, GatewayFolder folder, Predecessor predecessor, HttpSide.Starter http, CancellationToken stopping)
     {
         _stopping = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         _retiring = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
@@ -48,7 +48,7 @@ internal sealed class GatewayHost : IDisposable
         _dialer = new(_node, gate, new TunnelClient(_node, _tunnels, _open), _identity, _open);
         _preparer = new(_tunnels, _identity, _retiring.Token);
         _table = new(predecessor.Sockets);
-        _ingress = new(_table, launcherFolder, http is null ? null : () => http(_node, _dialer, folder, _retiring.Token));
+        _ingress = new(_table, launcherFolder, () => http(_node, _dialer, folder, _retiring.Token));
         _node.TakeIngressReport = () => _ingress.Side?.TakeReport();
         var resolver = new Resolver();
         var server = new TunnelServer(_node, _certificate, gate, _retiring.Token, _stopping.Token);
@@ -57,14 +57,13 @@ internal sealed class GatewayHost : IDisposable
 
     /// <summary>Runs a gateway. It returns when it has been replaced or is no longer wanted, and its last connection has ended.</summary>
     /// <param name="folder">The folder that the node has prepared for it.</param>
-    /// <param name="http">Null if it runs inside the daemon, because the launcher is too old to start it.</param>
     /// <param name="stopping">Resets all connections.</param>
     /// <exception cref="IOException">The folder can't be used, or the running gateway does not hand over.</exception>
-    public static async Task RunAsync(string launcherFolder, string folder, HttpSide.Starter? http, CancellationToken stopping)
+    public static async Task RunAsync(string launcherFolder, string folder, HttpSide.Starter http, CancellationToken stopping)
     {
         using var predecessor = await Predecessor.AskAsync(new(folder), stopping);
         using var host = new GatewayHost(launcherFolder, new(folder), predecessor, http, stopping);
-        await host.RunAsync(predecessor, isSupervised: http is not null);
+        await host.RunAsync(predecessor);
     }
 
     public void Dispose()
@@ -76,13 +75,13 @@ internal sealed class GatewayHost : IDisposable
         _changing.Dispose();
     }
 
-    private async Task RunAsync(Predecessor predecessor, bool isSupervised)
+    private async Task RunAsync(Predecessor predecessor)
     {
         var stopping = _stopping.Token;
         Task[] loops =
         [
             _node.RunAsync(stopping), _launcher.RunAsync(stopping), _open.RunAsync(stopping), _drains.RunAsync(stopping),
-            SignalAsync(_node.WatchAsync(stopping)), SignalAsync(_launcher.WatchAsync(stopping)), ServeAsync(predecessor, isSupervised),
+            SignalAsync(_node.WatchAsync(stopping)), SignalAsync(_launcher.WatchAsync(stopping)), ServeAsync(predecessor),
         ];
         var first = await Task.WhenAny(loops);
         await _stopping.CancelAsync();
@@ -100,14 +99,14 @@ internal sealed class GatewayHost : IDisposable
             _changes.Writer.TryWrite(true);
     }
 
-    private async Task ServeAsync(Predecessor predecessor, bool isSupervised)
+    private async Task ServeAsync(Predecessor predecessor)
     {
         await using var timer = new Timer(_ => _changes.Writer.TryWrite(true), null, LookPeriod, LookPeriod);
         while (!_retiring.IsCancellationRequested && await _changes.Reader.ReadAsync(_stopping.Token))
         {
             if (_launcher.Current.Revision == 0)
                 continue;
-            if (isSupervised && !_launcher.Current.HasGateway)
+            if (!_launcher.Current.HasGateway)
                 break;
             if (await TryUpdateAsync())
                 predecessor.Release();

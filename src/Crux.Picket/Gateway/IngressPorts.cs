@@ -6,8 +6,7 @@ namespace Crux.Picket.Gateway;
 
 /// <summary>Keeps the ports of the ingress open while the node serves routes.</summary>
 /// <remarks>Not thread-safe.</remarks>
-/// <param name="start">Null if this gateway can't serve routes.</param>
-internal sealed class IngressPorts(ListenerTable table, string launcherFolder, Func<Task<HttpSide>>? start)
+internal sealed class IngressPorts(ListenerTable table, string launcherFolder, Func<Task<HttpSide>> start)
 {
     /// <summary>A further connection to one port is reset.</summary>
     private const int MaxConnections = 16_384;
@@ -20,11 +19,6 @@ internal sealed class IngressPorts(ListenerTable table, string launcherFolder, F
     {
         if (facts.State.Ingress is not { HttpPort: > 0 } ingress)
             return [];
-        if (start is null)
-        {
-            listening.IngressProblems.Add("Its launcher is of release 0.2.0.");
-            return [];
-        }
         var side = Side ??= await start();
         // Nodes on loopback share a machine, and each has only its own address.
         var own = facts.Address.ToIPAddress();

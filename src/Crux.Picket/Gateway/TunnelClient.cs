@@ -67,9 +67,6 @@ internal sealed class TunnelClient(NodeLink node, TunnelBook book, OpenConnectio
     private async Task<(TunnelBook.Known, SocketEnd, TunnelReply)> RequestAsync(
         TunnelBook.Known peer, RouteEntry entry, TunnelRequest request, CancellationToken cancellationToken)
     {
-        // It would connect to the instance's first port, whichever was called.
-        if (peer.Peer.Level == 0 && request.Port != 0 && !entry.Address.EndsWith($":{request.Port}", StringComparison.Ordinal))
-            throw new IOException($"Its node runs release 0.2.0, which leads only to {entry.Address}. Upgrade that node.");
         if (peer.TakeIdle() is { } idle)
         {
             if (await TryAskIdleAsync(idle, request, cancellationToken) is { } reply)

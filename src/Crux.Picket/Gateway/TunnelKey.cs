@@ -11,9 +11,6 @@ internal static class TunnelKey
 {
     public const uint Version = 1;
 
-    /// <summary>What this build sends as <see cref="Proxy.Introduction.Level"/>.</summary>
-    public const uint Level = 1;
-
     /// <summary>A longer request or reply ends the tunnel.</summary>
     public const int MaxMessageBytes = 4096;
 

@@ -27,7 +27,7 @@ internal sealed class KernelHistory(bool isAdopted)
     public List<KernelAction> Update(InstanceState state, KernelCounts live, Instant now, long unixMs)
     {
         var (before, recorded) = (Total, new KernelCounts(state.OomKills, state.RefusedForks, state.ThrottledMicroseconds));
-        // A launcher of release 0.2.0 records nothing.
+        // The launcher records a run only once it has ended.
         _ofEndedRuns = recorded.AtLeast(state.Runs == _run ? _ofEndedRuns : before);
         Total = before.AtLeast(_ofEndedRuns.Plus(live));
         var at = _readAt is null && isAdopted ? (Instant?)null : now;

@@ -23,7 +23,7 @@ internal sealed class ArtifactStore(string root)
     /// <summary>The paths of the complete ones.</summary>
     public IEnumerable<string> All => Directory.GetDirectories(root).Where(path => !path.EndsWith(Partial, StringComparison.Ordinal));
 
-    /// <summary>They are beside the artifacts, where a launcher of release 0.2.0 removes nothing.</summary>
+    /// <summary>They are beside the artifacts.</summary>
     public LayerStore Layers { get; } = new(root + "-layers1");
 
     /// <summary>Where the artifact of <paramref name="spec"/> may be. An image has a place for each format, the layered one first.</summary>

@@ -70,7 +70,7 @@ internal sealed class Instance
             Lifecycle.Rebooted(_state, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
             _leaseMs = 0;
         }
-        if ((_tree = ProcessTree.Adopt(_state, ExitSource.Matters(Spec))) is not null)
+        if ((_tree = ProcessTree.Adopt(_state)) is not null)
             _log.Open(OwnUser);
         if (_tree?.Main is { } main && _state.Network is not null && !SidecarRules.SharesNetwork(Spec))
             _site.Networks.Adopt(Stored, _state.Network, main);

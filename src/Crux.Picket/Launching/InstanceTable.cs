@@ -111,8 +111,8 @@ internal sealed class InstanceTable(LauncherSite site, Action changed)
             SidecarRules.Inherit(call, DemandMain(spec));
         if (spec.Image && Container.FindObstacle(spec, site.Isolation) is { } obstacle)
             throw new InstanceRefusedException(obstacle);
-        if (LauncherFeatures.FindProblem(spec, site.Features) is { } missing)
-            throw new InstanceRefusedException(missing);
+        if (spec.PrivateNetwork && !site.HasPrivateNetworks)
+            throw new InstanceRefusedException("'network private' needs the program nft, and a launcher that runs as root. See docs/concepts/networks.md.");
         if (spec.PrivateNetwork && address.AddressFamily != AddressFamily.InterNetwork && PortMap.OnNode(spec).Count > 0)
             throw new InstanceRefusedException("Ports are published on IPv4 only, and this node's address is IPv6. Use the machine's network.");
         _starting[spec.Id] = spec;

@@ -4,6 +4,7 @@ using Crux.Node.Security;
 using Crux.Picket.Disks;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
+using Crux.Services;
 
 namespace Crux.Picket.Launching;
 
@@ -139,11 +140,10 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
             case Request.CallOneofCase.Watch when site.Gateways.Pids.Contains(caller.Pid):
                 WatchAsGateway(stream);
                 break;
+            case Request.CallOneofCase.Watch when request.Protocol == 0:
+                return new() { Problem = ProtocolVersion.FindRefusal("This node's fulcrum", request.Protocol) };
             case Request.CallOneofCase.Watch:
                 supervisor.Table.NoteNode();
-                // A node of release 0.2.0 needs the gateway's ports.
-                if (request.Level == 0)
-                    KeepGateway(null, caller);
                 Watch(stream);
                 break;
             case Request.CallOneofCase.Gateway:

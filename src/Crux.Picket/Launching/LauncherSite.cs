@@ -1,6 +1,5 @@
 using Crux.Picket.Containers;
 using Crux.Picket.Networks;
-using Crux.Picket.Protocol;
 
 namespace Crux.Picket.Launching;
 
@@ -28,8 +27,8 @@ internal sealed record LauncherSite(string Folder, uint NodeUser, Isolation Isol
 
     public GatewayKeeper Gateways { get; } = new(Folder, NodeUser, Runtime, Log);
 
-    /// <summary>Those of <see cref="LauncherFeatures"/> that this machine allows now.</summary>
-    public IReadOnlyCollection<string> Features => LauncherFeatures.Find(Isolation.Mounts);
+    /// <summary>Whether this machine allows private networks now.</summary>
+    public bool HasPrivateNetworks => Isolation.Mounts && NetworkTable.IsPossible;
 
     public static string VolumesIn(string folder) => Path.Combine(folder, "volumes");
 

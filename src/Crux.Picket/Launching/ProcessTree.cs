@@ -30,12 +30,11 @@ internal sealed class ProcessTree(ProcessHandle? main, Cgroup cgroup, uint? user
     public bool LeaseEnded { get => _leaseEnded; set => _leaseEnded = value; }
 
     /// <summary>Finds the processes that an earlier launcher recorded. Null if none was running, or if the machine has restarted since.</summary>
-    public static ProcessTree? Adopt(InstanceState state, bool needsExitCode = false)
+    public static ProcessTree? Adopt(InstanceState state)
     {
         if (state.BootId != ProcessStat.BootId)
             return null;
-        // Before the process is opened: if that succeeds, its exit is not missed.
-        var exit = ExitSource.Adopt(state, needsExitCode);
+        var exit = ExitSource.Adopt(state);
         if (state.Pid == 0)
         {
             // A launcher may have died after it recorded the result, and before it released the keeper.

@@ -1,6 +1,7 @@
 using Crux.Picket.Disks;
 using Crux.Picket.Linux;
 using Crux.Picket.Protocol;
+using Crux.Services;
 
 namespace Crux.Picket.Launching;
 
@@ -78,7 +79,8 @@ internal sealed class Supervisor : IDisposable
         Instances = { Table.All.Select(instance => instance.View).OrderBy(view => view.Spec.Id, StringComparer.Ordinal) },
         Warnings = { _site.Isolation.Warnings },
         NetworkProblem = _site.Networks.Warning ?? "",
-        Features = { _site.Features },
+        Protocol = ProtocolVersion.Current,
+        Features = { LauncherVersion.EarlierFeatures, _site.HasPrivateNetworks ? [LauncherVersion.PrivateNetworks] : Array.Empty<string>() },
         Consent = _site.Consent.Last,
         HasGateway = _site.Gateways.IsWanted,
         Group = _site.Isolation.Group,

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Crux.Picket.Linux;
+using Crux.Services;
 
 namespace Crux.Picket.Protocol;
 
@@ -18,7 +19,7 @@ internal sealed class LauncherCall(NetworkStream stream) : IAsyncDisposable
                 await socket.ConnectAsync(Wire.EndPoint(directory), cancellationToken);
             var stream = new NetworkStream(socket, ownsSocket: true);
             request.Version = Wire.Version;
-            request.Level = Wire.Level;
+            request.Protocol = ProtocolVersion.Current;
             await stream.WriteAsync(Wire.Frame(request), cancellationToken);
             return new LauncherCall(stream);
         }

@@ -12,9 +12,6 @@ internal static class Wire
     /// <summary>The version of the protocol and of the launcher's files. A new field does not change it.</summary>
     public const uint Version = 1;
 
-    /// <summary>What this build sends as <see cref="Request.Level"/>.</summary>
-    public const uint Level = 1;
-
     /// <summary>The size of the chunks in which artifacts and logs travel.</summary>
     public const int ChunkBytes = 64 * 1024;
 

@@ -6,6 +6,7 @@ using Crux.Picket.Discovery;
 using Crux.Picket.Gateway;
 using Crux.Picket.Launching;
 using Crux.Picket.Linux;
+using Crux.Services;
 
 namespace Crux.Picket.Proxy;
 
@@ -59,10 +60,6 @@ internal sealed class GatewayDriver
         }
     }
 
-    public IEnumerable<string> Warnings => _starter.IsInside
-        ? Troubles.Append("The launcher is of release 0.2.0, so a restart of fulcrum breaks the connections of 'uses'. Upgrade the package.")
-        : Troubles;
-
     /// <summary>Why connections fail now.</summary>
     public IEnumerable<string> Troubles
     {
@@ -83,7 +80,7 @@ internal sealed class GatewayDriver
 
     // Other nodes call its ports without asking again, so a gateway that has been started stays for them.
     private bool IsWanted => Libc.BootMs < Volatile.Read(ref _wantedUntilMs) || _ingress is { HttpPort: > 0 } || Instances.Any(
-        it => it.Spec.PrivateNetwork || it.Spec.Uses.Count > 0 || (it.Spec.Ports.Count > 0 && (_picket.Last.HasGateway || _starter.IsInside)));
+        it => it.Spec.PrivateNetwork || it.Spec.Uses.Count > 0 || (it.Spec.Ports.Count > 0 && _picket.Last.HasGateway));
 
     public Task RunAsync(CancellationToken stopping) =>
         UntilFirstEndsAsync([token => SignalAsync(_picket.Board.WatchAsync(token)), KeepAsync], stopping);
@@ -122,7 +119,7 @@ internal sealed class GatewayDriver
             _callers[member.Id] = new() { Node = member.Id.ToString(), Pin = pin, Host = member.Address.WithPort(0).ToString() };
         }
         var listening = await DemandAsync(cancellationToken);
-        return new() { Pin = _links.Pin, Port = listening.TunnelPort, Level = TunnelKey.Level };
+        return new() { Pin = _links.Pin, Port = listening.TunnelPort, Protocol = ProtocolVersion.Current };
     }
 
     /// <summary>Waits until a gateway runs, and has acted on all that this node knows now.</summary>

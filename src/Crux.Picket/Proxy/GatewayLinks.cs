@@ -123,7 +123,7 @@ internal sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
         {
             var theirs = await new ProxyPeers.ProxyPeersClient(node.Peers.Connect(member))
                 .IntroduceAsync(new() { Pin = Pin }, deadline: DateTime.UtcNow + IntroductionLimit, cancellationToken: cancellationToken);
-            return new() { Node = id, Pin = theirs.Pin, Address = member.Address.WithPort((ushort)theirs.Port).ToString(), Level = theirs.Level };
+            return new() { Node = id, Pin = theirs.Pin, Address = member.Address.WithPort((ushort)theirs.Port).ToString() };
         }
         catch (Exception problem) when (ConnectionEnd.IsBreak(problem))
         {

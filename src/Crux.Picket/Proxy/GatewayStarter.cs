@@ -3,7 +3,7 @@ using Crux.Picket.Protocol;
 
 namespace Crux.Picket.Proxy;
 
-/// <summary>Has the launcher run a gateway of this daemon's build. With a launcher of release 0.2.0, it runs one in this process.</summary>
+/// <summary>Has the launcher run a gateway of this daemon's build.</summary>
 /// <remarks>Not thread-safe.</remarks>
 /// <param name="isIngress">Whether the node serves routes now.</param>
 internal sealed class GatewayStarter(PicketSystem picket, GatewayFolder folder, Func<bool> isIngress)
@@ -18,27 +18,15 @@ internal sealed class GatewayStarter(PicketSystem picket, GatewayFolder folder, 
         Folder = folder.Root,
     };
 
-    private Task? _inside;
-
-    /// <summary>Whether the gateway runs in this process.</summary>
-    public bool IsInside => _inside is { IsCompleted: false };
-
     /// <summary>Keeps a gateway running until it is cancelled. One that the launcher has started then stays.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         picket.Link.Demand();
-        try
+        for ((int, bool)? asked = null; ; await Task.Delay(Period, cancellationToken))
         {
-            for ((int, bool)? asked = null; ; await Task.Delay(Period, cancellationToken))
-            {
-                var now = (picket.Link.Losses, Ingress: isIngress());
-                if ((asked != now || !(picket.Last.HasGateway || IsInside)) && await TryStartAsync(now.Ingress, cancellationToken))
-                    asked = now;
-            }
-        }
-        finally
-        {
-            await (_inside ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var now = (picket.Link.Losses, Ingress: isIngress());
+            if ((asked != now || !picket.Last.HasGateway) && await TryStartAsync(now.Ingress, cancellationToken))
+                asked = now;
         }
     }
 
@@ -63,10 +51,7 @@ internal sealed class GatewayStarter(PicketSystem picket, GatewayFolder folder, 
         try
         {
             await picket.Link.WhenAsync(1, cancellationToken);
-            if (picket.Last.Features.Contains(LauncherFeatures.Gateway))
-                await picket.Link.AskAsync(new Request { Gateway = new(_call) { Ingress = ingress } }, cancellationToken);
-            else if (!IsInside)
-                _inside = GatewayHost.RunAsync(picket.Link.Folder, folder.Root, http: null, cancellationToken);
+            await picket.Link.AskAsync(new Request { Gateway = new(_call) { Ingress = ingress } }, cancellationToken);
             return true;
         }
         catch (InstanceRefusedException)

@@ -28,7 +28,7 @@ public sealed class ProxySystem : INodeSystem
     public IReadOnlyList<Google.Protobuf.Reflection.ServiceDescriptor> OperatorServices => [ProxyDesk.Descriptor];
 
     /// <inheritdoc/>
-    public IEnumerable<string> Warnings => _gateway.Warnings;
+    public IEnumerable<string> Warnings => _gateway.Troubles;
 
     /// <inheritdoc/>
     public Task<IReadOnlyList<Services.Operator.Finding>> ExamineAsync(CancellationToken cancellationToken) =>

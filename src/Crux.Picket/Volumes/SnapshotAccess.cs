@@ -1,6 +1,7 @@
 using Crux.Picket.Disks;
 using Crux.Picket.Launching;
 using Crux.Picket.Protocol;
+using Crux.Services;
 
 namespace Crux.Picket.Volumes;
 
@@ -11,10 +12,8 @@ internal sealed class SnapshotAccess(PicketSystem picket)
     /// <summary>Incoming copies with this id or a higher one belong to restores and snapshots. Proctor does not hear of them.</summary>
     public const ulong FirstRestoreId = 1UL << 63;
 
-    public bool IsLauncherTooOld => picket.Last.Revision > 0 && !picket.Last.Features.Contains(LauncherFeatures.Snapshots);
-
-    /// <summary>Whether its launcher would ignore <see cref="VolumeRun.Mounts"/>.</summary>
-    public bool LacksMounts => picket.Last.Revision > 0 && !picket.Last.Features.Contains(LauncherFeatures.Latest);
+    /// <summary>Why its launcher would ignore <see cref="VolumeRun.Mounts"/>; null if it would not.</summary>
+    public string? MountRefusal => LauncherVersion.FindRefusal(picket.Last, ProtocolVersion.Current);
 
     public IEnumerable<IncomingCopy> Restores => picket.Last.Incoming.Where(copy => copy.Id >= FirstRestoreId);
 

@@ -10,8 +10,6 @@ namespace Crux.Picket.Volumes;
 /// <remarks>Thread-safe.</remarks>
 public sealed class VolumeAccess(PicketSystem picket)
 {
-    private const string OldLauncher = "Its launcher is of an earlier release. Run 'systemctl restart fulcrum-launcher' there.";
-
     /// <summary>The copies of moves that are no volumes yet.</summary>
     public IReadOnlyList<IncomingCopy> Incoming => [.. picket.Last.Incoming.Where(copy => copy.Id < SnapshotAccess.FirstRestoreId)];
 
@@ -24,9 +22,8 @@ public sealed class VolumeAccess(PicketSystem picket)
     /// <summary>Why this node can't run a program on volumes, in sentences; null if it can.</summary>
     /// <param name="program">Its name, which is also that of its Debian package.</param>
     public string? FindObstacle(string program) =>
-        picket.Last.Revision > 0 && !picket.Last.Features.Contains(LauncherFeatures.VolumeRuns) ? OldLauncher
-        : Spawner.FindTool(program) is null ? $"It has no {program}. Run 'apt-get install {program}' there."
-        : null;
+        LauncherVersion.FindRefusal(picket.Last)
+        ?? (Spawner.FindTool(program) is null ? $"It has no {program}. Run 'apt-get install {program}' there." : null);
 
     /// <summary>Starts a confined program.</summary>
     /// <exception cref="InstanceRefusedException">The launcher refuses, or can't be reached.</exception>

@@ -13,7 +13,7 @@ internal sealed class CommandAuditStore(IGroupInfo info)
 
     private const int MaxAttempts = 64;
 
-    /// <summary>Restores are kept apart, because release 0.2.0 would show them as forged.</summary>
+    /// <summary>Restores have a trail of their own.</summary>
     private const string Restores = "crux/commands/v1/restores/entries/", RestoreCount = "crux/commands/v1/restores/count";
 
     private const string Entries = AuditKeys.Commands, Count = AuditKeys.CommandCount;

@@ -28,13 +28,13 @@ internal sealed class ProctorLink(
 
     private TimeSpan _delay = FirstDelay;
 
-    /// <summary>Null until the present stream's proctor has sent one, which that of release 0.2.0 never does.</summary>
+    /// <summary>Null until the present stream's proctor has sent one.</summary>
     private volatile Notice? _notice;
 
     /// <summary>What proctor warns of.</summary>
     public IEnumerable<string> Warnings => _notice?.Warnings ?? [];
 
-    /// <summary>Whether a proctor of release 0.3.0 or later gets the reports.</summary>
+    /// <summary>Whether a proctor gets the reports.</summary>
     public bool IsHeard => _notice is not null;
 
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -140,6 +140,7 @@ internal sealed class ProctorLink(
         while (true)
         {
             var report = dean.Report(await readInventory(cancellationToken));
+            report.Level = ProtocolVersion.Current;
             report.DiskUsers = disk.Users;
             report.Followed.AddRange(await node.Reeve.ListFollowedApisAsync(cancellationToken));
             var needsLease = report.Instances.Any(instance => instance is { Assignment.Exclusive: true } or { Status.Phase: InstancePhase.Stopping });
@@ -147,7 +148,7 @@ internal sealed class ProctorLink(
             {
                 report.SentTicks = node.Clock.Now().Ticks;
                 last = report;
-                await reports.WriteAsync(codec.Encode(report, mayShorten: _notice is not null), cancellationToken);
+                await reports.WriteAsync(codec.Encode(report), cancellationToken);
             }
             await Task.Delay(pause.Next(), node.Clock.Time, cancellationToken);
             var idleFrom = node.Clock.Now();

@@ -94,12 +94,7 @@ internal sealed class FlockLogs(NodeContext node, LogConnections connections, Lo
         var wanted = new StateRequest { Service = request.Service, Node = request.Node, IncludeStopped = includeStopped };
         if (request.HasIndex)
             wanted.Index = request.Index;
-        var state = await new ProctorQueries(node).GetStateAsync(wanted, cancellationToken);
-        // A leader of release 0.2.0 sends all indexes.
-        var instances = state.Instances.Where(instance => !request.HasIndex || instance.Status.Index == request.Index).ToList();
-        state.Instances.Clear();
-        state.Instances.AddRange(instances);
-        return state;
+        return await new ProctorQueries(node).GetStateAsync(wanted, cancellationToken);
     }
 
     private IAsyncEnumerable<LogPart> ReadNodeAsync(InstanceState instance, LogRequest asked, CancellationToken cancellationToken) =>

@@ -28,20 +28,13 @@ internal sealed class MoveWriter(NodeContext node, IntentReader reader)
         return await WriteAsync(intent => IsRepeated(request, intent) ? [] : [ChangeOf(request, intent)], cancellationToken);
     }
 
-    /// <summary>A request that no proctor takes now would begin at an upgrade, when nobody expects it.</summary>
+    /// <summary>A request that no proctor takes now would begin later, when nobody expects it.</summary>
     public async Task DemandProctorAsync(CancellationToken cancellationToken)
     {
         var request = new StateRequest { IncludeVolumes = true, OnlySummary = true, Service = "-" };
         var state = await new ProctorQueries(node).GetStateAsync(request, cancellationToken);
         if (state.Unavailable.Length > 0)
             throw PlacementFault.Refused(state.Unavailable);
-        if (!state.MovesVolumes)
-            throw PlacementFault.Refused("The flock's leader runs a fulcrum that can't move volumes. Upgrade it; 'crux leader' names it.");
-        if (MoveRecords.FindTooOld(node.View.Current.Members) is { } old)
-        {
-            throw PlacementFault.Refused(
-                $"{old.Name} runs release {old.Version}. If it became the leader during a move, the instance would stay stopped. Upgrade it first.");
-        }
     }
 
     /// <summary>Asks to move all volumes off a node, except those that belong to it. Adds that to the reply of its drain.</summary>

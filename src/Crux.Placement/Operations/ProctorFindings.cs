@@ -26,7 +26,6 @@ internal static class ProctorFindings
         await limit.CancelAsync();
         if (!isCreated || ProctorLink.LeaderOf(node.View.Current) is not { } leader)
             return [];
-        // A leader of release 0.2.0 knows no summary, and no service has this name.
         var request = new StateRequest { OnlySummary = true, Service = "-", IncludeTroubles = true, CheckHordes = true };
         return [.. Of(await new ProctorQueries(node).GetStateAsync(request, cancellationToken, Limit), leader.Name)];
     }

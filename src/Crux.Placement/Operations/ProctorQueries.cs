@@ -80,15 +80,13 @@ internal sealed class ProctorQueries(NodeContext node)
         }
         catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
         {
-            var isOld = problem is RpcException { StatusCode: StatusCode.Unimplemented };
-            return new StopReply { Unavailable = isOld ? "the leader runs an earlier release" : "it does not answer", IsUnguarded = isOld };
+            return new StopReply { Unavailable = "it does not answer" };
         }
     }
 
     private static string Explain(Exception problem) => problem switch
     {
         RpcException { StatusCode: StatusCode.FailedPrecondition } refused => refused.Status.Detail,
-        RpcException { StatusCode: StatusCode.Unimplemented } => "The flock's leader runs a fulcrum that has no proctor. Upgrade it; 'crux leader' names it.",
         _ => "Proctor did not answer. It runs on the flock's leader; see 'crux leader'.",
     };
 

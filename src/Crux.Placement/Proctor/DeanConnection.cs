@@ -17,8 +17,7 @@ internal sealed class DeanConnection(TimeProvider time)
     private Notice? _notice;
     private volatile bool _isClosed;
 
-    /// <summary>Null until the dean has reported.</summary>
-    public uint? Level { get; set; }
+    public bool HasReported { get; set; }
 
     public void Send(Share share) => Put(ref _share, share);
 
@@ -26,7 +25,7 @@ internal sealed class DeanConnection(TimeProvider time)
 
     public void Send(Notice notice)
     {
-        if (Level > 0)
+        if (HasReported)
             Put(ref _notice, notice);
     }
 
@@ -44,7 +43,7 @@ internal sealed class DeanConnection(TimeProvider time)
             await WriteLeaseAsync(stream, cancellationToken);
             if (Interlocked.Exchange(ref _notice, null) is { } notice)
                 await stream.WriteAsync(new ProctorMessage { Notice = notice }, cancellationToken);
-            foreach (var message in Interlocked.Exchange(ref _share, null) is { } share ? _codec.Encode(share, Level ?? 0) : [])
+            foreach (var message in Interlocked.Exchange(ref _share, null) is { } share ? _codec.Encode(share) : [])
             {
                 await stream.WriteAsync(message, cancellationToken);
                 // A lease does not wait for the rest of a large share.

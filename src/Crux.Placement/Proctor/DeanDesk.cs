@@ -108,8 +108,8 @@ internal sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeC
         {
             if (_deans.GetValueOrDefault(dean) != connection)
                 return;
-            var isFirst = connection.Level is null;
-            connection.Level = report.Level;
+            var isFirst = !connection.HasReported;
+            connection.HasReported = true;
             if (isFirst)
                 connection.Send(_notice);
             _news[dean] = new DeanNews(report, isFirst || _news.GetValueOrDefault(dean).IsFirst, IsGone: false);

@@ -162,7 +162,7 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
         }
         catch (GroupInfoException problem) when (problem.Fault == InfoFault.Refused)
         {
-            // A store of release 0.2.0 has no reserve, and can do without its id until it has room.
+            // A store that release 0.2.0 has filled has no reserve, and can do without its id until it has room.
             var essential = transaction with { Writes = [.. transaction.Writes.Where(write => write.Key != IntentKeys.Proctor)] };
             return (await _store.CommitAsync(WritePlanner.FromReserve(essential, intent), cancellationToken)).Succeeded;
         }

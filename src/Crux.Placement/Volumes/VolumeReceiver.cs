@@ -77,7 +77,7 @@ internal sealed class VolumeReceiver(MoveDuty duty, VolumeAccess access, Semapho
     private static bool WillRecur(Exception problem) => problem
         is CopyException { WillRecur: true }
         or InstanceRefusedException { InnerException: null }
-        or RpcException { StatusCode: StatusCode.FailedPrecondition or StatusCode.Unimplemented };
+        or RpcException { StatusCode: StatusCode.FailedPrecondition };
 
     private string Explain(Exception problem) => problem switch
     {

@@ -115,7 +115,6 @@ internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance
     public DeanReport Report(NodeInventory inventory) => new()
     {
         Inventory = inventory,
-        Level = Assignments.Level,
         Epoch = Share?.Stored.Epoch ?? 0,
         StoreId = Share?.Stored.StoreId ?? 0,
         Restarted = Share is not null && ReferenceEquals(Share, _fromDisk),

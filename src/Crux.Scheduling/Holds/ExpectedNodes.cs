@@ -107,7 +107,7 @@ internal sealed class ExpectedNodes
     private bool HadNamesake(NodeId node) => _namesakes.Contains(node) || Successors.HadNamesake(_intent, node);
 
     private ExpectedNode RecordOf(NodeRecord node) =>
-        new() { Version = Version, Name = node.Inventory.Name, Level = node.Report.Level, HadNamesake = HadNamesake(node.Id) };
+        new() { Version = Version, Name = node.Inventory.Name, HadNamesake = HadNamesake(node.Id) };
 
     private void MoveDrains(Successors successors)
     {
@@ -119,7 +119,7 @@ internal sealed class ExpectedNodes
                 continue;
             var key = IntentKeys.Drains + gone;
             List<InfoWrite> writes = [new(key, null)];
-            // One that has work already got it under release 0.2.0, and an upgrade must not stop that.
+            // A successor that already has work keeps it.
             if (!successor.Assigned.Any() && draining.Add(successor.Id))
                 writes.Add(new(IntentKeys.Drains + successor.Id, Encoding.UTF8.GetBytes(name)));
             moves.Add(new([new(key, _intent.RevisionOf(key))], writes));

@@ -62,8 +62,6 @@ internal sealed class HoldBoard
         {
             _nodes.Update(intent, book, now, nowUnixMs);
             Expected.Update(intent, book, now);
-            if (intent.Proctor is { TablesAllowed: false })
-                _store.AllowsTables = haveAllReported && AreAllUpgraded(intent, book);
         }
         Restraint = _isStarting ? Restraint.Starting
             : _store.Find(intent) is not null ? Restraint.StoreInDoubt
@@ -97,11 +95,6 @@ internal sealed class HoldBoard
             UntilUnixMs = ofStore is null ? nowUnixMs + (long)(_nodes.Due - now).TotalMilliseconds : 0,
         };
     }
-
-    // A node that is switched off may return with release 0.2.0, and lead. One that was drained before the upgrade is known by that alone.
-    private bool AreAllUpgraded(IntentSnapshot intent, NodeBook book) =>
-        book.Nodes.Values.All(node => node.Report.Level > 0) && Expected.Absent.All(node => node.Record.Level > 0)
-        && intent.Drains.Keys.All(node => book.Nodes.ContainsKey(node) || intent.Nodes.ContainsKey(node));
 
     // After a power cut the nodes come with their instances. While they keep coming, a stand-in would only be started to be stopped.
     private Instant EndOfPowerUp(bool haveAllReported) =>

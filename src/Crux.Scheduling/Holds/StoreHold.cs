@@ -16,9 +16,6 @@ internal sealed class StoreHold
     private readonly SortedSet<ulong> _foreign = [];
     private long _foundUnixMs;
 
-    /// <summary>Whether every node can read tables of services.</summary>
-    public bool AllowsTables { get; set; }
-
     /// <summary>Call it with a node's first report, before anything is decided about its instances.</summary>
     public void Meet(DeanReport report, IntentSnapshot intent, long nowUnixMs)
     {
@@ -41,14 +38,13 @@ internal sealed class StoreHold
     /// <summary>They must be stored together: once a store is known, only the stored hold keeps proctor back.</summary>
     public List<InfoWrite> FindWrites(IntentSnapshot intent)
     {
-        if (intent.Proctor is not { Version: EpochRules.RecordVersion } stored
-            || (_foreign.Count == 0 && (stored.TablesAllowed || !AllowsTables)))
+        if (intent.Proctor is not { Version: EpochRules.RecordVersion } stored || _foreign.Count == 0)
             return [];
-        var record = new ProctorRecord(stored) { TablesAllowed = stored.TablesAllowed || AllowsTables };
+        var record = new ProctorRecord(stored);
         record.FormerStoreIds.Clear();
         record.FormerStoreIds.AddRange(stored.FormerStoreIds.Concat(_foreign).TakeLast(MaxFormerStores));
         List<InfoWrite> writes = [new(IntentKeys.Proctor, record.ToByteArray())];
-        if (_foreign.Count > 0 && intent.StoreHold is null)
+        if (intent.StoreHold is null)
             writes.Add(new(IntentKeys.StoreHold, Find(intent).ToByteArray()));
         return writes;
     }

@@ -27,7 +27,7 @@ internal static class EpochRules
         var epoch = Math.Max(own, last.ReportedEpoch) + 1;
         List<InfoWrite> writes = [new(IntentKeys.Epoch, Encoding.ASCII.GetBytes(epoch.ToString(CultureInfo.InvariantCulture)))];
         if (intent.Proctor is null)
-            writes.Add(new(IntentKeys.Proctor, new ProctorRecord { Version = RecordVersion, StoreId = random }.ToByteArray()));
+            writes.Add(new(IntentKeys.Proctor, new ProctorRecord { Version = RecordVersion, StoreId = random, TablesAllowed = true }.ToByteArray()));
 
         // A dean has obeyed an epoch that this store never issued to it, so another store did, and this one may lack anything.
         var isForeign = last.ReportedEpoch > own || (last.ReportedEpoch == own && last.Epoch == own && own > 0);

@@ -5,12 +5,11 @@ internal sealed class ReportCodec
 {
     private DeanReport? _last;
 
-    /// <param name="mayShorten">Whether proctor has said that it reads deltas.</param>
-    public DeanReport Encode(DeanReport report, bool mayShorten)
+    public DeanReport Encode(DeanReport report)
     {
         var last = _last;
         _last = report;
-        if (last is null || !mayShorten)
+        if (last is null)
             return report;
         var known = ById(last.Instances);
         var delta = new ReportDelta { SameRest = report.HasSameRestAs(last) };

@@ -16,12 +16,11 @@ internal sealed class ShareCodec
     private readonly List<byte> _parts = [];
     private Share? _last;
 
-    /// <param name="level">The dean's <see cref="DeanReport.Level"/>.</param>
-    public IEnumerable<ProctorMessage> Encode(Share share, uint level)
+    public IEnumerable<ProctorMessage> Encode(Share share)
     {
-        var message = level == 0 || _last is null ? share : Shorten(share, _last);
+        var message = _last is null ? share : Shorten(share, _last);
         _last = share;
-        if (level == 0 || message.CalculateSize() <= PartBytes)
+        if (message.CalculateSize() <= PartBytes)
             return [new ProctorMessage { Share = message }];
         var parts = message.ToByteArray().Chunk(PartBytes).ToList();
         return parts.Select(part => new ProctorMessage { Part = new() { Data = ByteString.CopyFrom(part), Last = part == parts[^1] } });

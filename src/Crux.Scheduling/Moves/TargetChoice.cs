@@ -15,12 +15,7 @@ internal sealed class TargetChoice(string name, int index, Situation situation, 
         situation.Catalog.Services.GetValueOrDefault(name)?.Effective is { Statement.Program.Volumes.Count: > 0 } listed ? listed : null;
 
     /// <summary>Why a node can neither send nor receive volumes, in sentences; null if it can.</summary>
-    public static string? FindInability(NodeRecord node) => node.Report.Moves switch
-    {
-        null => "Its fulcrum is of an earlier release. Upgrade it.",
-        { Obstacle: { Length: > 0 } obstacle } => obstacle,
-        _ => null,
-    };
+    public static string? FindInability(NodeRecord node) => node.Report.Moves is { Obstacle: { Length: > 0 } obstacle } ? obstacle : null;
 
     /// <summary>Null with the reason if there is none.</summary>
     public NodeRecord? Choose(VolumeMove move, out string problem)

@@ -8,9 +8,6 @@ namespace Crux.Scheduling.Nodes;
 /// <remarks>Its collections are immutable, so <see cref="Copy"/> takes constant time.</remarks>
 internal sealed class NodeBook
 {
-    /// <summary>A dean of release 0.2.0 does not say what its clients call, so it is listed as a caller under this name.</summary>
-    private const string AnyService = "";
-
     private NameIndex<(NodeId Node, string Id)> _instances = new();
     private NameIndex<(string Id, NodeId Node, string Path)> _volumes = new();
     private NameIndex<(NodeId Node, int Index, ulong Id)> _seals = new(), _incoming = new();
@@ -59,7 +56,7 @@ internal sealed class NodeBook
         select (it.Node, it.Index, Nodes[it.Node].Report.Moves.Incoming.First(copy => copy.Id == it.Id && copy.Owner == $"{service}.{it.Index}"));
 
     /// <summary>The nodes that may have a client of a service.</summary>
-    public IEnumerable<NodeId> CallersOf(string service) => _callers[service].Concat(_callers[AnyService]);
+    public IEnumerable<NodeId> CallersOf(string service) => _callers[service];
 
     public bool Runs(NodeId node, string service) => Nodes.GetValueOrDefault(node)?.Assigned.Any(it => it.Service == service) == true;
 
@@ -162,8 +159,7 @@ internal sealed class NodeBook
         where service is not null
         select (service, volume.Id, volume.Path);
 
-    private static IEnumerable<string> CalledIn(DeanReport? report) =>
-        report is { Level: 0 } ? [AnyService] : report?.Followed.AsEnumerable() ?? [];
+    private static IEnumerable<string> CalledIn(DeanReport? report) => report?.Followed.AsEnumerable() ?? [];
 
     private void NoteConnection(NodeRecord node, ISet<string> touched)
     {

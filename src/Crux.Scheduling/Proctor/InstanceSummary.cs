@@ -3,7 +3,7 @@ namespace Crux.Scheduling.Proctor;
 /// <summary>Counts instances, and chooses those that an answer to <see cref="StateRequest.SummarizeAbove"/> has.</summary>
 public static class InstanceSummary
 {
-    /// <summary>Summarizes a state that has all its instances, as from an earlier release. A summary stays as it is.</summary>
+    /// <summary>Summarizes a state that has all its instances. A summary stays as it is.</summary>
     public static void Ensure(PlacementState state, StateRequest request)
     {
         if (state.Total is not null)

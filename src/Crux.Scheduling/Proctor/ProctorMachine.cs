@@ -106,7 +106,7 @@ internal sealed class ProctorMachine
         // Its agents wait for its other instances to exit.
         if (Intent.Drains.ContainsKey(from))
             touched.UnionWith(_book.Nodes[from].Services.Where(name => _services.Outcomes.GetValueOrDefault(name)?.StopsLast == true));
-        if (before is not null && (before.Inventory.Name, before.Report.Level) != (report.Inventory.Name, report.Level))
+        if (before is not null && before.Inventory.Name != report.Inventory.Name)
             _holds.Expected.Review();
         if (before is not { AwaySince: null } || isFirst)
             _shares.MarkConnected(from);

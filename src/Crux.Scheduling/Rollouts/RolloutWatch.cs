@@ -6,7 +6,7 @@ namespace Crux.Scheduling.Rollouts;
 /// <summary>Says when the new version has been watched for long enough, after all its instances serve.</summary>
 /// <remarks>
 /// Checks find a hang only later. So the watch goes on until each instance has begun a further check, and then until none of those is
-/// late or has failed. A node reports only such checks, so a healthy instance changes no report, and a node of release 0.2.0 delays nothing.
+/// late or has failed. A node reports only such checks, so a healthy instance changes no report.
 /// </remarks>
 internal sealed class RolloutWatch
 {

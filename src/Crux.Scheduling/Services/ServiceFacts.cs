@@ -110,8 +110,7 @@ internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versi
             return $"{name}, which is away";
         if (!Holds(node))
             return $"{name} to fetch its files. {FetchResult(node)}".TrimEnd();
-        // A dean of release 0.2.0 can't be asked.
-        var isPrepared = Nodes[node].Report.Level == 0 || Nodes[node].Report.Prepared.GetValueOrDefault(PrepareKeyOf(Service)) == "";
+        var isPrepared = Nodes[node].Report.Prepared.GetValueOrDefault(PrepareKeyOf(Service)) == "";
         return isPrepared ? null : Service.IsImage ? $"{name} to unpack its image" : $"{name} to confirm that it can start it";
     }
 

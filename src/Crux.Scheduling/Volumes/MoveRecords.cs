@@ -73,8 +73,4 @@ public static class MoveRecords
     internal static InfoTransaction Store(IntentSnapshot intent, string owner, VolumeMove move, params IEnumerable<InfoWrite> bindings) => new(
         [new(IntentKeys.Moves + owner, intent.RevisionOf(IntentKeys.Moves + owner))],
         [new(IntentKeys.Moves + owner, move.ToByteArray()), .. bindings]);
-
-    /// <summary>A live member whose proctor would leave a move unfinished; null if there is none.</summary>
-    public static Member? FindTooOld(IEnumerable<Member> members) => members.FirstOrDefault(member => member.Status == MemberStatus.Alive
-        && System.Version.TryParse(member.Version.Split('+', '-')[0], out var version) && version < new Version(0, 3));
 }

@@ -56,8 +56,7 @@ public sealed class CallProbe(Func<Member, (CallInvoker Invoker, IDisposable Con
         }
         catch (RpcException failure)
         {
-            // An older node has no echo. Its refusal still shows that TLS and HTTP/2 work.
-            return failure.StatusCode == StatusCode.Unimplemented ? null : failure.StatusCode;
+            return failure.StatusCode;
         }
     }
 }

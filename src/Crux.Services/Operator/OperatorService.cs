@@ -81,6 +81,7 @@ internal sealed partial class OperatorService(
         reply.Warnings.Add(outside is null ? OperatorWarnings.OfFlock(reply, node.Name, steps, unreachable, LastToLeave(view)) : [outside]);
         if (outside is null && VoterShortage.OfDeadVoters(standing) is { } dead)
             reply.Warnings.Add($"{dead.What} {dead.Remedy}");
+        reply.Warnings.Add(view.Members.Select(ProtocolVersion.FindRefusal).OfType<string>().Take(1));
         var namesakes = Namesakes.Find(view);
         reply.AmbiguousNames.Add(namesakes.DistinctBy(members => members[0].Name).ToDictionary(members => members[0].Name, Namesakes.Refusal));
         reply.Warnings.Add(namesakes.Take(Namesakes.MaxReported).Select(Namesakes.Describe).Select(it => $"{it.What} {it.Remedy}"));
@@ -210,8 +211,13 @@ internal sealed partial class OperatorService(
     {
         var authority = await AtDesk(orders.GetAuthorityAsync(context.CancellationToken));
         var standing = await AtDesk(orders.LookAsync(context.CancellationToken));
+        var oldest = group.Current.Members
+            .Where(member => member.Status == MemberStatus.Alive && ProtocolVersion.Of(member.Version) < ProtocolVersion.Current)
+            .MinBy(member => ProtocolVersion.Of(member.Version));
         return new GetAuthorityReply
         {
+            Protocol = ProtocolVersion.Of(oldest?.Version ?? "") ?? ProtocolVersion.Current,
+            OldestNode = oldest?.Name ?? "",
             Bloc = authority.Bloc,
             Flock = authority.Flock,
             Lineage = authority.Lineage == 0 ? ByteString.Empty : ByteString.CopyFrom(Convert.FromHexString(authority.Lineage.ToString())),

@@ -67,10 +67,9 @@ internal sealed class BirthDriver(NodeContext context, InfoSession session, Info
                     ? await session.AgreeAsync(proposal, cancellationToken)
                     : await session.Peers.CallAsync(member, (client, call) => client.AgreeAsync(proposal, call), InfoPeers.CallLimit, cancellationToken));
             }
-            catch (RpcException problem)
+            catch (RpcException)
             {
-                // A node of an older version grants nothing and knows no store.
-                return (member.Id, Answer: problem.StatusCode == StatusCode.Unimplemented ? new Agreement() : null);
+                return (member.Id, Answer: default(Agreement));
             }
         }));
         var answers = replies.Where(reply => reply.Answer is not null).ToDictionary(reply => reply.Id, reply => reply.Answer!);

@@ -12,9 +12,6 @@ internal sealed class RaftLink(Func<Member, CallInvoker> connect, Func<Member, R
 
     private OpenStream? _stream;
 
-    /// <summary>The channel to a node of release 0.2.0, which takes only single calls. A node that restarts gets another channel.</summary>
-    private CallInvoker? _oldChannel;
-
     /// <exception cref="RpcException">It may or may not have arrived.</exception>
     public async Task<Delivered> DeliverAsync(Member member, RaftBatch batch)
     {
@@ -33,12 +30,9 @@ internal sealed class RaftLink(Func<Member, CallInvoker> connect, Func<Member, R
     /// <summary>Null if the batch should go in a call of its own. The stream may have ended long ago, and Raft does not mind a repetition.</summary>
     private async Task<Delivered?> TryStreamAsync(Member member, RaftBatch batch)
     {
-        CallInvoker? channel = null;
         try
         {
-            channel = connect(member);
-            if (channel == _oldChannel)
-                return null;
+            var channel = connect(member);
             if (_stream?.Channel != channel)
                 Open(channel);
             var (_, call, end) = _stream!;
@@ -50,11 +44,9 @@ internal sealed class RaftLink(Func<Member, CallInvoker> connect, Func<Member, R
                 return call.ResponseStream.Current;
             }
         }
-        catch (Exception problem)
+        catch (Exception)
         {
             // A write to a broken stream also throws the transport's own exceptions. One that escaped would end all deliveries to this node.
-            if (problem is RpcException { StatusCode: StatusCode.Unimplemented })
-                _oldChannel = channel;
         }
         var isLate = _stream?.End.IsCancellationRequested == true;
         Dispose();

@@ -10,7 +10,7 @@ internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport,
     /// <summary>How many candidates are asked at once whether they run group info.</summary>
     private const int MaxProbes = 8;
 
-    private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(2), OldVersionPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(2);
 
     private readonly CandidatePauses _pauses = new();
 
@@ -92,10 +92,10 @@ internal sealed class RosterDriver(KeeperDriver keeper, RaftTransport transport,
         {
             return await call();
         }
-        catch (RpcException problem)
+        catch (RpcException)
         {
             lock (_pauses)
-                _pauses.Pause(member, clock.Now() + (problem.StatusCode == StatusCode.Unimplemented ? OldVersionPause : RefusalPause));
+                _pauses.Pause(member, clock.Now() + RefusalPause);
             return null;
         }
     }

@@ -36,7 +36,6 @@ internal sealed class ManifestPeers(NodeContext node)
             throw new SecretException(problem switch
             {
                 RpcException { StatusCode: StatusCode.FailedPrecondition } refusal => refusal.Status.Detail,
-                RpcException { StatusCode: StatusCode.Unimplemented } => $"Node {member.Name} runs a version of fulcrum without secrets. Upgrade it.",
                 _ => $"Node {member.Name} did not answer a call about secrets. Try again, or see 'crux doctor {member.Name}'.",
             });
         }

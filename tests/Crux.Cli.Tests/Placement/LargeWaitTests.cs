@@ -7,12 +7,10 @@ namespace Crux.Cli.Tests.Placement;
 
 public sealed class LargeWaitTests
 {
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_large_wait_ends_with_a_summary_and_its_json_has_all_instances(bool isOld)
+    [Fact]
+    public async Task A_large_wait_ends_with_a_summary_and_its_json_has_all_instances()
     {
-        await using var node = new RecordedProctor(services: 1, instancesEach: 1_000) { IsOld = isOld };
+        await using var node = new RecordedProctor(services: 1, instancesEach: 1_000);
 
         var run = await node.RunAsync("restart s0 --wait");
 

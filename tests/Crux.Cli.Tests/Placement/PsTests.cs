@@ -9,12 +9,10 @@ public sealed class PsTests
 {
     private static string[] LinesOf(Transcript run) => run.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_large_flock_gets_a_line_for_each_service_and_the_first_instances_in_trouble(bool isOld)
+    [Fact]
+    public async Task A_large_flock_gets_a_line_for_each_service_and_the_first_instances_in_trouble()
     {
-        await using var node = new RecordedProctor(services: 30, instancesEach: 100) { IsOld = isOld };
+        await using var node = new RecordedProctor(services: 30, instancesEach: 100);
         foreach (var instance in node.State.Instances.Where(it => it is { Name: "s7", Status.Index: >= 30 }))
             instance.State = InstanceStates.Backoff;
         node.State.Instances[^1].OutOfPlace = "where label(ssd)";
@@ -48,12 +46,11 @@ public sealed class PsTests
     }
 
     [Theory]
-    [InlineData(false, 150)]
-    [InlineData(true, 150)]
-    [InlineData(false, 0)]
-    public async Task The_json_is_one_object_with_all_instances_in_order(bool isOld, int instancesEach)
+    [InlineData(150)]
+    [InlineData(0)]
+    public async Task The_json_is_one_object_with_all_instances_in_order(int instancesEach)
     {
-        await using var node = new RecordedProctor(services: 25, instancesEach) { IsOld = isOld };
+        await using var node = new RecordedProctor(services: 25, instancesEach);
         foreach (var service in node.State.Services)
             service.WaitsFor = "db1";
 

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Crux.Cli.Tests.Placement;
 
-/// <summary>Replays proctor's state on a Unix socket, as this release or as release 0.2.0 would.</summary>
+/// <summary>Replays proctor's state on a Unix socket.</summary>
 internal sealed class RecordedProctor : Placements.PlacementsBase, IAsyncDisposable
 {
     private const int PerPart = 100;
@@ -47,9 +47,6 @@ internal sealed class RecordedProctor : Placements.PlacementsBase, IAsyncDisposa
 
     public PlacementState State { get; } = new() { Revision = 1 };
 
-    /// <summary>It ignores the new fields of a request, and sends the instances in another order.</summary>
-    public bool IsOld { get; init; }
-
     /// <summary>Runs after each part that has instances.</summary>
     public Func<CancellationToken, Task> AfterPart { get; set; } = _ => Task.CompletedTask;
 
@@ -71,10 +68,10 @@ internal sealed class RecordedProctor : Placements.PlacementsBase, IAsyncDisposa
     {
         Requests.Enqueue(request);
         var head = State.Clone();
-        head.IsOrdered = !IsOld && request.SummarizeAbove == 0;
-        if (!IsOld && request.SummarizeAbove > 0)
+        head.IsOrdered = request.SummarizeAbove == 0;
+        if (request.SummarizeAbove > 0)
             InstanceSummary.Ensure(head, request);
-        var instances = (IsOld ? head.Instances.Reverse() : head.Instances).ToList();
+        var instances = head.Instances.ToList();
         head.Instances.Clear();
         await responseStream.WriteAsync(head, context.CancellationToken);
         foreach (var part in instances.Chunk(PerPart))
@@ -84,11 +81,10 @@ internal sealed class RecordedProctor : Placements.PlacementsBase, IAsyncDisposa
         }
     }
 
-    // Like release 0.2.0, it ignores the index.
     public override async Task ReadLogs(LogRequest request, IServerStreamWriter<LogPart> responseStream, ServerCallContext context)
     {
         LogRequest = request;
-        foreach (var instance in State.Instances.Reverse())
+        foreach (var instance in State.Instances.Where(it => !request.HasIndex || it.Status.Index == request.Index).Reverse())
         {
             var part = new LogPart { Id = instance.Status.Id, Index = instance.Status.Index, Node = instance.Node, LineUnixMs = { 1 } };
             part.Output = Google.Protobuf.ByteString.CopyFromUtf8("hello\n");

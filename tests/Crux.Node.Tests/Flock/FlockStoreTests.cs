@@ -37,25 +37,6 @@ public sealed class FlockStoreTests : IDisposable
     }
 
     [Fact]
-    public void The_downgrade_guard_needs_a_birth_record_and_lasts_through_its_change_and_a_restart()
-    {
-        var store = Open();
-        ((IDowngradeGuard)store).Turn(isOn: true);
-        Assert.False(((IDowngradeGuard)store).IsOn);
-        store.Write(DurableKind.Birth, [1]);
-        ((IDowngradeGuard)store).Turn(isOn: true);
-        store.Write(DurableKind.Birth, [2]);
-
-        store = Open();
-        Assert.True(((IDowngradeGuard)store).IsOn);
-        ((IDowngradeGuard)store).Turn(isOn: false);
-
-        store = Open();
-        Assert.False(((IDowngradeGuard)store).IsOn);
-        Assert.Equal([2], store.Memory.Of(DurableKind.Birth)!.Value.ToArray());
-    }
-
-    [Fact]
     public void The_files_are_for_their_owner_alone_and_nothing_lies_beside_them()
     {
         Open().Write(DurableKind.Vote, [1]);

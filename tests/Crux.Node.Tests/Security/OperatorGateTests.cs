@@ -1,5 +1,6 @@
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
+using Crux.Services;
 using Crux.Services.Operator;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -25,6 +26,21 @@ public sealed class OperatorGateTests
         Assert.Equal(isServed, served);
         Assert.Equal(isServed, !message.Contains("SocketGroupRole", StringComparison.Ordinal));
     }
+
+    [Theory]
+    [InlineData("2", false)]
+    [InlineData("", true)]
+    [InlineData("3", true)]
+    [InlineData("5", true)]
+    public async Task A_crux_that_is_too_old_is_told_so(string protocol, bool isServed)
+    {
+        var gate = new OperatorGate(new OperatorBoard(default), OperatorRole.Trust, OperatorRole.Trust, NullLoggerFactory.Instance);
+        var (served, message) = await AskAsync(gate, "/crux.v1.Operator/GetStatus", session: null, protocol);
+        Assert.Equal((isServed, !isServed), (served, message.StartsWith("This crux is too old", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void The_protocol_version_is_that_of_the_release() => Assert.Equal(ProtocolVersion.Current, ProtocolVersion.Of(RunningBuild.Release));
 
     [Fact]
     public async Task A_service_without_roles_is_refused_on_the_socket()
@@ -66,10 +82,11 @@ public sealed class OperatorGateTests
         Assert.False((await AskAsync(gate, "/crux.v1.Operator/GetStatus", new OperatorSession(7))).Served);
     }
 
-    private static async Task<(bool Served, string Message)> AskAsync(OperatorGate gate, string path, OperatorSession? session)
+    private static async Task<(bool Served, string Message)> AskAsync(OperatorGate gate, string path, OperatorSession? session, string protocol = "")
     {
         var context = new DefaultHttpContext();
         context.Request.Path = path;
+        context.Request.Headers[ProtocolVersion.Header] = protocol;
         if (session is not null)
             context.Features.Set(session);
         var served = false;

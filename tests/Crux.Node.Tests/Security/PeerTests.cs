@@ -71,6 +71,23 @@ public sealed class PeerTests : IAsyncDisposable
         Assert.False(await Speaks(_flock.AddressOf(1), caller));
     }
 
+    [Theory]
+    [InlineData("0.1.0", false)]
+    [InlineData("0.2.0+fulcrum_9", false)]
+    [InlineData("0.3.0", true)]
+    [InlineData("1.0.0", true)]
+    public async Task A_node_that_is_too_old_is_neither_answered_nor_called(string release, bool isAccepted)
+    {
+        var (server, caller) = (Identity("server"), Identity("caller"));
+        var view = new FixedView(server.Id, MemberOf(server, 1), MemberOf(caller, 2) with { Version = release });
+        await using var host = await Serve(server, view);
+
+        Assert.Equal(isAccepted, await Speaks(_flock.AddressOf(1), caller));
+
+        view.Become(MemberOf(server, 1), MemberOf(caller, 2));
+        Assert.Equal(isAccepted, await Call(caller, MemberOf(server, 1) with { Version = release }) == StatusCode.Unimplemented);
+    }
+
     [Fact]
     public async Task A_call_fails_as_soon_as_its_node_leaves_the_view()
     {

@@ -6,7 +6,7 @@ using Google.Protobuf;
 
 namespace Crux.Pastiche.Tests.S3;
 
-/// <summary>The index beyond the limits of release 0.2.0. The catalog claims so many objects that only three more get their own key.</summary>
+/// <summary>The pages of the index. The catalog claims so many objects that only three more get their own key.</summary>
 public sealed class PageTests : IAsyncLifetime
 {
     private const int Claimed = S3Limits.MaxUnpagedObjects - 3;
@@ -15,9 +15,8 @@ public sealed class PageTests : IAsyncLifetime
 
     private readonly LossyStore _store = new();
     private readonly ObjectIndex _index;
-    private string? _oldNode;
 
-    public PageTests() => _index = new ObjectIndex(_store, TimeProvider.System, new NodeId(0, 1)) { FindOldNode = () => _oldNode };
+    public PageTests() => _index = new ObjectIndex(_store, TimeProvider.System, new NodeId(0, 1));
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -75,19 +74,6 @@ public sealed class PageTests : IAsyncLifetime
         Assert.Equal((0, 0), (emptied.PagedObjects, emptied.PagedBytes));
         Assert.Equal((Claimed, 0), (emptied.Buckets.Values.Sum(it => it.Objects), emptied.Buckets.Values.Sum(it => it.IndexBytes)));
         Assert.Equal(CatalogWriter.Key, Assert.Single((await _store.ListAsync(IndexLayout.Root, Cancel)).Entries).Key);
-    }
-
-    [Fact]
-    public async Task With_an_old_node_in_the_flock_only_records_that_it_can_read_are_written()
-    {
-        _oldNode = "n7";
-        await PutAsync("a", "b", "c", "a");
-
-        var early = await Assert.ThrowsAsync<S3Exception>(() => _index.CheckAsync("shop", RecordOf("d", 0), demand: null, Cancel));
-        var late = await Assert.ThrowsAsync<S3Exception>(() => PutAsync("d"));
-        Assert.All([early, late], refusal => Assert.Matches("^QuotaExceeded .*10,000 objects.* node n7 ", $"{refusal.Code} {refusal.Message}"));
-        Assert.Equal(3, (await _store.ListAsync("crux/s3/v1/objects/shop/", Cancel)).Entries.Count);
-        Assert.Empty((await _store.ListAsync(PageCodec.Prefix, Cancel)).Entries);
     }
 
     [Fact]

@@ -26,7 +26,7 @@ internal sealed class ChaosLink(SimulatedNode node, ChaosProctor proctor)
 
     public void Send(Share share, Instant due)
     {
-        foreach (var message in _proctorShares.Encode(share, node.Level))
+        foreach (var message in _proctorShares.Encode(share))
             _down.Send(message.Clone(), due);
     }
 
@@ -48,7 +48,7 @@ internal sealed class ChaosLink(SimulatedNode node, ChaosProctor proctor)
             return;
         _last = report;
         _lastAt = now;
-        _up.Send(_deanReports.Encode(report, mayShorten: node.Level > 0), due);
+        _up.Send(_deanReports.Encode(report), due);
     }
 
     /// <summary>The reports that have reached proctor.</summary>

@@ -56,7 +56,7 @@ public sealed class MoveTests
 
     [Theory]
     [InlineData("n2", "n2 can't take it: apart")]
-    [InlineData("n3", "n3 can't take it: Its fulcrum is of an earlier release")]
+    [InlineData("n3", "n3 can't take it: It lacks rsync")]
     [InlineData("n4", "n4 can't take it: where")]
     [InlineData("n9", "No connected node is called n9")]
     [InlineData("", "No other node can take it")]
@@ -64,7 +64,7 @@ public sealed class MoveTests
     {
         var world = new MovingFlock("run web1 x2 where name != \"n4\" apart node { volume data }");
         var pids = world.Flock.Pids("web1");
-        world.Nodes[2].Level = 0;
+        world.Nodes[2].Disk.Obstacle = "It lacks rsync.";
         world.Flock.Run(2);
         world.Request(to, index: 1 - world.Flock.Running("web1").Single(it => it.Node.Name == "n2").Status.Index);
         world.Finish();

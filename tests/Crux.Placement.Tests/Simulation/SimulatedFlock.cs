@@ -89,7 +89,7 @@ internal sealed class SimulatedFlock
     public void Apply(string text, string template) => Write(IntentKeys.Lists + "shop", Sign(ListFormat.Kind, new ListBody(Body(text)) { Templates = { ["t"] = template } }, key: null));
 
     /// <summary>Stores the list as <c>crux apply</c> does, but without asking proctor first.</summary>
-    /// <param name="withTable">False as from the crux of release 0.2.0.</param>
+    /// <param name="withTable">False as for a list that is too large for one.</param>
     public void Apply(string text, bool allowsStop = false, string name = "shop", bool withTable = true)
     {
         var change = ChangeOf(Proctor.Intent, new(Body(text)) { Name = name }, withTable);
@@ -238,7 +238,7 @@ internal sealed class SimulatedFlock
                 Disconnect(id);
                 continue;
             }
-            SentBytes += _streams[id].Carry(share, node.Level);
+            SentBytes += _streams[id].Carry(share);
             Assert.True(node.TryTake(_streams[id].LastShare!, new(FlockId, PresentRoleOf) { Self = id }), "A dean refused a current share.");
         }
     }

@@ -45,9 +45,6 @@ internal sealed class SimulatedNode(int number)
     /// <summary>Whether processes outlast SIGTERM, as slow ones do.</summary>
     public bool IgnoresStop { get; set; }
 
-    /// <summary>0 for a dean of release 0.2.0.</summary>
-    public uint Level { get; set; } = Assignments.Level;
-
     public long MemoryBytes { get; set; } = 1L << 30;
 
     public Dictionary<string, string> Attributes { get; } = new() { ["arch"] = "x64" };
@@ -138,8 +135,6 @@ internal sealed class SimulatedNode(int number)
             Dean.Duties.Watch.Select(service => RolloutWitness.ViewOf(service, Calls.Contains(service) ? OffersOf(service) : null)));
         report.Volumes.AddRange(Volumes.Select(Disk.Describe));
         report.Fetched.Add(Dean.Duties.Fetch.Where(_ => !IsFetchStuck).ToDictionary(sum => sum, _ => ""));
-        if (Level == 0)
-            return new DeanReport(report) { Level = 0, StoreId = 0, Restarted = false };
         report.Moves = Disk.Report();
         report.Followed.AddRange(Calls);
         report.Prepared.Add(

@@ -22,7 +22,7 @@ internal sealed class SimulatedStream
     /// <summary>Returns the number of bytes.</summary>
     public int Carry(DeanReport report)
     {
-        var bytes = _deanReports.Encode(report, mayShorten: report.Level > 0).ToByteArray();
+        var bytes = _deanReports.Encode(report).ToByteArray();
         var decoded = _proctorReports.Decode(DeanReport.Parser.ParseFrom(bytes))!;
         Assert.True(decoded.HasSameRestAs(report));
         var sent = report.Instances.DistinctBy(it => it.Status.Id).ToHashSet();
@@ -32,9 +32,9 @@ internal sealed class SimulatedStream
     }
 
     /// <summary>Returns the number of bytes.</summary>
-    public int Carry(Share share, uint level)
+    public int Carry(Share share)
     {
-        var messages = _proctorShares.Encode(share, level).Select(message => message.ToByteArray()).ToList();
+        var messages = _proctorShares.Encode(share).Select(message => message.ToByteArray()).ToList();
         Assert.All(messages, bytes => Assert.InRange(bytes.Length, 0, MaxMessageBytes));
         LastShare = messages.ConvertAll(bytes => _deanShares.Decode(ProctorMessage.Parser.ParseFrom(bytes)))[^1];
         Assert.Equal(share.Duties, LastShare!.Duties);

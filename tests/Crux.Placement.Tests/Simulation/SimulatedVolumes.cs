@@ -39,8 +39,12 @@ internal sealed class SimulatedVolumes(SimulatedNode node)
         return IsMeasured ? new(status) { Bytes = 1 } : status;
     }
 
+    /// <summary>Why its node can't move volumes; empty if it can.</summary>
+    public string Obstacle { get; set; } = "";
+
     public MoveReport Report() => new()
     {
+        Obstacle = Obstacle,
         Incoming =
         {
             _incoming.Select(it => new MoveProgress

@@ -25,6 +25,7 @@ public sealed class UpgradeTests
         await WorkWhileMixedAsync("The last release leads two new deans", old, mixed, state);
         await WorkWhileMixedAsync("Today's release leads an old dean", today, mixed, state);
         await AssertOldNodeIsRefusedAsync(flock, mixed.Shell(today, lastOld), programs);
+        await AssertOldNodeIsRefusedAsync(flock, mixed.Shell(today, mixed.NodesOf(today)[0]), programs);
 
         Figure.Note("== All nodes are upgraded");
         await mixed.UpgradeAsync(lastOld);
@@ -58,14 +59,14 @@ public sealed class UpgradeTests
         Assert.Equal(launchers, mixed.LaunchersOf(old));
     }
 
-    /// <summary>Makes a release lead. Then each CLI applies a list through a node of its own release.</summary>
+    /// <summary>Makes a release lead. Then the last release's CLI applies a list through a node of each release.</summary>
     private static async Task WorkWhileMixedAsync(string phase, Release leading, MixedFlock mixed, ReleasedState state)
     {
         Figure.Note($"== {phase}");
         await mixed.ElectAsync(leading);
         await Task.WhenAll(
             state.Ledgers.GrowAsync(mixed.Shell(Release.Old, mixed.NodesOf(Release.Old)[0])),
-            state.Vaults.GrowAsync(mixed.Shell(Release.Today, mixed.NodesOf(Release.Today)[0])));
+            state.Vaults.GrowAsync(mixed.Shell(Release.Old, mixed.NodesOf(Release.Today)[0])));
         await state.AssertIntactAsync(Release.Old);
     }
 

@@ -86,7 +86,7 @@ internal sealed partial class OperatorWatch(RealNodes nodes, string timeout, Tim
         var text = "";
         foreach (var route in Routes)
         {
-            using var response = await http.GetAsync($"api/{route}", cancellationToken);
+            using var response = await http.GetAsync($"api/v1/views/{route}", cancellationToken);
             text = await response.Content.ReadAsStringAsync(cancellationToken);
             if (!response.IsSuccessStatusCode)
                 return (false, $"{route}: {text}");

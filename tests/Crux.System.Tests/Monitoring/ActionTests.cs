@@ -50,7 +50,6 @@ public sealed class ActionTests
         await dashboard.Page.GoToAsync(await dashboard.LinkAsync());
         await dashboard.ShowsAsync("Nodes 2");
         await ReadHistoryAsync(dashboard);
-        await AskAsRelease020Async(dashboard);
         await ChangeServiceAsync(flock, dashboard);
         await UseTerminalAsync(dashboard);
         await DrainAsync(flock, dashboard);
@@ -95,21 +94,6 @@ public sealed class ActionTests
         await dashboard.Page.Keyboard.PressAsync("ArrowLeft");
         await dashboard.ShowsAsync(@"\d\d:\d\d:\d\d: [12] running");
         await DashboardRun.LookAsync(dashboard.Page, "service");
-    }
-
-    private static async Task AskAsRelease020Async(DashboardRun dashboard)
-    {
-        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new(new Uri(dashboard.Page.Url), "/api/") };
-        client.DefaultRequestHeaders.Authorization = new("Bearer", await dashboard.Page.EvaluateExpressionAsync<string>("localStorage.session"));
-        foreach (var route in "calls doctor events files health hordes keepers lists lost members muster overview status usage".Split(' '))
-            Assert.NotNull(JsonNode.Parse(await client.GetStringAsync($"{route}?service=web1", Cancel)));
-
-        using var logs = new StreamReader(await client.GetStreamAsync("logs?service=web1", Cancel));
-        Assert.NotNull(JsonNode.Parse((await logs.ReadLineAsync(Cancel))!)!["lines"]);
-        using var plan = await client.PostAsync("plan?list=shop", new StringContent(Shop + Nap), Cancel);
-        Assert.Contains("nap1", await plan.EnsureSuccessStatusCode().Content.ReadAsStringAsync(Cancel));
-        using var refusal = await client.PostAsync("rollout?service=none1&action=pause", content: null, Cancel);
-        Assert.Contains("no such request", (string)JsonNode.Parse(await refusal.Content.ReadAsStringAsync(Cancel))!["error"]!);
     }
 
     private static async Task ChangeServiceAsync(RunningFlock flock, DashboardRun dashboard)

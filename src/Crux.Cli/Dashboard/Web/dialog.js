@@ -119,8 +119,7 @@ export function ask(visit, access, action) {
   (dialog.querySelector('input') ?? dialog.querySelector('footer button')).focus();
 }
 
-const signature = access => !access.audits ? 'This node has release 0.2.0, which does not audit this.'
-  : prose(`Signed as ${access.operator}, and listed in 'crux audit'.`);
+const signature = access => prose(`Signed as ${access.operator}, and listed in 'crux audit'.`);
 
 /** An error, with the places in a list that it is about. */
 export function problem({ message, answer }) {

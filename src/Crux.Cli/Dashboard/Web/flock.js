@@ -40,7 +40,7 @@ function holdNotice(visit, hold, horde) {
 function warnings(visit, status, troubled, troubles, isHoldShown) {
   // The doctor probes other nodes, so it is asked only while something is wrong.
   const findings = status.warnings.length ? visit.watch('doctor', {}, 30000).data?.findings.filter(it => it.trouble) ?? [] : [];
-  // A leader of release 0.2.0 gives no reasons.
+  // Proctor has no reason for a service that is only starting.
   const unexplained = troubled.filter(service => !troubles.some(it => it.subject === service.name));
   const further = [...troubles.slice(maxServiceWarnings).map(it => it.subject), ...unexplained.slice(maxServiceWarnings).map(it => it.name)];
   const isNew = text => !(isHoldShown && text.startsWith(onHold));

@@ -5,7 +5,7 @@ namespace Crux.Pastiche.S3.Storage;
 
 /// <summary>Where the objects' records are in group info.</summary>
 /// <remarks>
-/// Up to the limits of release 0.2.0 each record has a key of its own, which that release reads. Further records share compressed pages.
+/// Up to the limits of <see cref="S3Limits"/> each record has a key of its own. Further records share compressed pages.
 /// A record stays where it is until its object is deleted. Should an object have both kinds, the one with its own key counts.
 /// </remarks>
 internal static class IndexLayout

@@ -3,8 +3,7 @@ using Google.Protobuf;
 namespace Crux.Pastiche.S3.Storage;
 
 /// <summary>Decides what the puts and deletions of one request write, in the <see cref="IndexLayout"/>, and whether they are within the limits.</summary>
-/// <param name="findOldNode">Names a node that can't read pages; null if there is none.</param>
-internal sealed class ObjectEdit(IndexChange change, string bucket, DateTimeOffset now, Func<string?> findOldNode)
+internal sealed class ObjectEdit(IndexChange change, string bucket, DateTimeOffset now)
 {
     private readonly Catalog _catalog = change.Catalog;
     private readonly BucketRecord _usage = BucketOf(change.Catalog, bucket);
@@ -28,11 +27,13 @@ internal sealed class ObjectEdit(IndexChange change, string bucket, DateTimeOffs
         foreach (var key in keys.DistinctBy(key => IndexLayout.KeyOf(bucket, key)))
             await ApplyAsync(key, replace);
         if (_usage.IndexBytes > bytesBefore && !IsWithinLimits(_catalog, moreObjects: 0, moreBytes: 0))
-            throw Full(S3Limits.MaxObjects, S3Limits.MaxIndexBytes, ". Delete some.");
+            throw Full();
     }
 
-    private static S3Exception Full(int objects, int bytes, string rest) =>
-        new(403, "QuotaExceeded", $"A flock holds at most {objects:N0} objects, with {bytes >> 20} MiB of keys and metadata{rest}");
+    private static S3Exception Full() => new(
+        403,
+        "QuotaExceeded",
+        $"A flock holds at most {S3Limits.MaxObjects:N0} objects, with {S3Limits.MaxIndexBytes >> 20} MiB of keys and metadata. Delete some.");
 
     private static bool IsWithinLimits(Catalog catalog, int moreObjects, int moreBytes) =>
         catalog.Buckets.Values.Sum(it => it.Objects) + moreObjects <= S3Limits.MaxObjects
@@ -50,12 +51,6 @@ internal sealed class ObjectEdit(IndexChange change, string bucket, DateTimeOffs
         var paged = IndexLayout.Find(page, bucket, key);
         var record = replace(own ?? paged?.Record);
         var isPaged = record is not null && own is null && (paged is not null || !GetsOwnKey(_catalog, record));
-        if (isPaged && _catalog.PagedObjects == 0 && findOldNode() is { } node)
-        {
-            throw Full(
-                S3Limits.MaxUnpagedObjects, S3Limits.MaxUnpagedBytes,
-                $", while node {node} runs a release before 0.3.0. Upgrade it, or delete some.");
-        }
 
         Count(own, -1, isPaged: false);
         Count(paged?.Record, -1, isPaged: true);

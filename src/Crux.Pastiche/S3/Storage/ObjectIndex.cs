@@ -28,9 +28,6 @@ internal sealed class ObjectIndex : IDisposable
         _catalogRead = new(async () => (await _catalog.ReadAsync(CancellationToken.None)).Catalog);
     }
 
-    /// <summary>Names a node that can't read the index's pages; null if there is none.</summary>
-    public Func<string?> FindOldNode { get; init; } = () => null;
-
     public long NowUnixSeconds => _time.GetUtcNow().ToUnixTimeSeconds();
 
     /// <summary>Callers share the result, and must not change it.</summary>
@@ -114,7 +111,7 @@ internal sealed class ObjectIndex : IDisposable
         if (demand is null && HasRoom(catalog, record))
             return;
         var change = new IndexChange(catalog.Clone(), key => ReadAsync(key, cancellationToken));
-        await new ObjectEdit(change, bucket, _time.GetUtcNow(), FindOldNode).ApplyAsync([record.Key], existing =>
+        await new ObjectEdit(change, bucket, _time.GetUtcNow()).ApplyAsync([record.Key], existing =>
         {
             demand?.Invoke(existing);
             return record;
@@ -130,7 +127,7 @@ internal sealed class ObjectIndex : IDisposable
     {
         async Task PlanAsync(IndexChange change)
         {
-            await new ObjectEdit(change, bucket, _time.GetUtcNow(), FindOldNode).ApplyAsync(keys, replace);
+            await new ObjectEdit(change, bucket, _time.GetUtcNow()).ApplyAsync(keys, replace);
             if (publication is null)
                 return;
             var publishing = await publication.PlanAsync(cancellationToken);
