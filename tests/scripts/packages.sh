@@ -74,3 +74,43 @@ find_minio() {
     command -v micromamba >/dev/null && timeout 120 micromamba create -qy -p "$own" -c conda-forge minio-server >/dev/null 2>&1 &&
         export CRUX_TEST_MINIO=$own/bin/minio
 }
+
+find_peers() {
+    if chosen Crux.Compose.Tests && ! find_compose; then
+        say "Missing: Docker Compose 2 or later, so the tests that compare with it are skipped. Install it or micromamba, or name it in CRUX_TEST_COMPOSE."
+    fi
+    if chosen Crux.System.Tests && ! find_minio; then
+        say "Missing: MinIO, so the tests of backups use no bucket. Install it or micromamba, or name it in CRUX_TEST_MINIO."
+    fi
+}
+
+# Sets "missing" to the packages that the chosen projects lack, and refuses if it may not install them.
+find_missing() {
+    local folder found=''
+    for folder in . "${projects[@]}" $(! $boots || say machine); do
+        [ ! -f "tests/$folder/packages.txt" ] || found+=" $(missing_packages "tests/$folder/packages.txt")" ||
+            refuse "Correct that line, then run ./test again."
+    done
+    mapfile -t missing < <(xargs -r -n 1 <<<"$found" | sort -u)
+    install="apt-get install -y --no-install-recommends ${missing[*]}"
+    [ ${#missing[@]} -eq 0 ] || { [ "$(id -u)" -eq 0 ] && command -v apt-get >/dev/null; } ||
+        refuse "Missing: ${missing[*]}. Run 'sudo $install' (or your system's like), then ./test again."
+}
+
+# Says why if it fails.
+install_missing() {
+    if [ ${#missing[@]} -gt 0 ]; then
+        say "Installing what the tests need: ${missing[*]}"
+        install_packages "${missing[@]}" >/dev/null 2>&1 ||
+            { say "Could not install them. Run '$install' by hand, see what it says, then ./test again."; return 1; }
+    fi
+    # These run a sample that is written in JavaScript.
+    chosen Crux.Galumph.Tests || chosen Crux.Client.Tests || return 0
+    if [ "$(node -p 'process.versions.node.split(".")[0]')" -lt 18 ]; then
+        say "Node.js $(node --version) is too old for a sample that the tests run: it needs 18 or newer, see https://nodejs.org."
+        return 1
+    fi
+    [ samples/node-client/node_modules/.package-lock.json -nt samples/node-client/package-lock.json ] ||
+        npm ci --prefix samples/node-client --ignore-scripts --no-audit --no-fund --loglevel error >"$results/npm.log" 2>&1 ||
+        { say "'npm ci --prefix samples/node-client' failed; its output is in $results/npm.log"; return 1; }
+}
