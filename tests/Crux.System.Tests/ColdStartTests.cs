@@ -60,7 +60,6 @@ public sealed class ColdStartTests
     }
 
     [Fact]
-    [Trait("Length", "Long")]
     public async Task A_whole_flock_that_lost_power_comes_back_by_itself_in_any_order()
     {
         var stopping = TestContext.Current.CancellationToken;

@@ -11,7 +11,6 @@ public sealed class LeaderLossTests
     private static readonly TimeSpan Promised = TimeSpan.FromSeconds(8);
 
     [Fact]
-    [Trait("Length", "Long")]
     public Task A_leader_killed_with_its_services_is_replaced_and_no_call_to_a_survivor_fails() => PlayAsync((leader, services, _) =>
     {
         leader.Process.Signal(LabSignal.Kill);
@@ -21,7 +20,6 @@ public sealed class LeaderLossTests
     });
 
     [Fact]
-    [Trait("Length", "Long")]
     public Task A_leader_whose_wire_is_cut_is_replaced_and_no_call_to_a_survivor_fails() =>
         PlayAsync((leader, _, stopping) => leader.Host.SetLinkAsync(up: false, stopping));
 

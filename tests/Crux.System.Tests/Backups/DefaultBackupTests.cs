@@ -118,7 +118,7 @@ public sealed class DefaultBackupTests
         await shell.RunAsync("rm -r pgdata/deep");
     }
 
-    [Fact, Trait("Length", "Long")]
+    [Fact]
     public async Task A_node_that_dies_while_it_exchanges_a_volume_a_folder_and_a_file_finishes_before_the_instance_starts()
     {
         const string Psql = "crux exec shop-named -- psql -h 127.0.0.1 -U postgres -qAtc";
@@ -149,7 +149,7 @@ public sealed class DefaultBackupTests
         Assert.Equal("picture\ngood\ngood\n", await shell.RunAsync("ls -A uploads; cat uploads/picture app.db"));
     }
 
-    [Fact, Trait("Length", "Long")]
+    [Fact]
     public async Task A_folder_of_the_project_comes_back_with_the_site_once_the_new_node_has_its_path()
     {
         const string Started = $"{Sql}sql 'select pg_postmaster_start_time()'";

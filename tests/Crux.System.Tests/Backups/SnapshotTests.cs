@@ -3,7 +3,6 @@ using Crux.System.Tests.Running;
 
 namespace Crux.System.Tests.Backups;
 
-[Trait("Length", "Long")]
 public sealed class SnapshotTests
 {
     // It counts in two files, one of them through a mapping whose writes change no time. It also swaps a folder for a link.

@@ -51,7 +51,6 @@ public sealed class VolumeMoveTests
     }
 
     [Fact]
-    [Trait("Length", "Long")]
     public async Task A_move_resumes_or_is_undone_when_a_node_dies_or_a_disk_fills_at_any_step()
     {
         await using var flock = await StartAsync();
@@ -82,7 +81,6 @@ public sealed class VolumeMoveTests
     }
 
     [Fact]
-    [Trait("Length", "Long")]
     public async Task A_move_is_undone_when_rsync_hangs_in_the_last_pass()
     {
         await using var flock = await StartAsync();
