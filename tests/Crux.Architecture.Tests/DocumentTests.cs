@@ -9,11 +9,20 @@ public sealed partial class DocumentTests
     private static readonly Dictionary<string, string> MayNamePaths = new()
     {
         ["tests/Crux.Architecture.Tests/DocumentTests.cs"] = "this rule",
+        ["tests/Crux.Picket.Tests/ContainerRestrictionTests.cs"] = "paths inside a container",
+        ["tests/freeze-release"] = OwnMounts,
+        ["tests/Crux.System.Tests/Compatibility/0.3.0/described.txt"] = OwnMounts,
+        ["tests/Crux.System.Tests/Compatibility/FrozenNode.cs"] = OwnMounts,
+        ["tests/Crux.System.Tests/Compatibility/FrozenStateTests.cs"] = OwnMounts,
+        ["tests/Crux.System.Tests/Compatibility/fill.sh"] = OwnMounts,
+        ["tests/Crux.System.Tests/Compatibility/steps.sh"] = OwnMounts,
     };
+
+    private const string OwnMounts = "a fixture holds absolute paths, so it is mounted at one place in a namespace of its own";
 
     private const int MaxGuideLines = 25;
 
-    private static readonly string[] NotText = [".png", ".svg", ".ico", ".bin", ".snk"];
+    private static readonly string[] NotText = [".png", ".svg", ".ico", ".bin", ".snk", ".xz"];
 
     // A path that exists on one person's machine only. System paths such as /run, /etc and /var are the same everywhere.
     [GeneratedRegex(@"(?<![\w.~}$)-])/(?:home|root|tmp|work|Users|mnt)/[\w.]")]

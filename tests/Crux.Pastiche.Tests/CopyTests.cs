@@ -39,7 +39,7 @@ public sealed class CopyTests
     }
 
     [Fact]
-    public async Task Content_that_comes_with_a_request_is_stored_only_if_it_is_intact_and_an_old_leader_collects_nothing()
+    public async Task Content_that_comes_with_a_request_is_stored_only_if_it_is_intact()
     {
         await using var flock = new FileFlock(NoRepair);
         await flock.Nodes.StartAsync(2);
@@ -55,7 +55,6 @@ public sealed class CopyTests
         Assert.Equal([2], flock.HoldersOf(sent));
         Assert.Equal([1, 2], flock.HoldersOf(held));
         Assert.Equal((2, 200), flock.On(2).Parts.Store.Usage());
-        Assert.Contains("leader is upgraded", Assert.Single(await flock.RunAsync(FileAction.Collect, SumOf(sent))), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -53,7 +53,9 @@ internal static class MembersCommand
 
     private static void Write(List<MemberInfo> members, bool withAttributes, Terminal terminal)
     {
-        var table = new TextTable(["NAME", "ADDRESS", "STATUS", "RACK", "VERSION", "IN VIEW", ""]);
+        // A version is unknown until the member has told it.
+        string[] version = members.Exists(member => member.Version.Length > 0) ? ["VERSION"] : [];
+        var table = new TextTable(["NAME", "ADDRESS", "STATUS", "RACK", .. version, "IN VIEW", ""]);
         foreach (var member in members)
         {
             table.Add(
@@ -61,7 +63,7 @@ internal static class MembersCommand
                 new Cell(member.Name, Tone.Strong), member.Address,
                 member.Unreachable ? new Cell("unreachable", Tone.Bad) : new Cell("alive", Tone.Good),
                 member.Rack.Length > 0 ? member.Rack : "-",
-                member.Version,
+                .. version.Select(_ => new Cell(member.Version)),
                 SpanText.Brief(member.InViewFor.ToTimeSpan()),
                 string.Join(", ", new[] { member.Leader ? "leader" : "", member.Self ? "this node" : "" }.Where(mark => mark.Length > 0)),
             ]);

@@ -103,7 +103,9 @@ internal sealed class StorageRules(IntentSnapshot intent, AppliedList list)
     {
         var statement = service.Statement;
         var stored = Stored[service.Name].ToList();
-        var hasHadOne = stored.Count > 0 && stored.TrueForAll(it => it.Id.Index == 0) && (present is null || IsSingle(present.Statement));
+        // An instance that was applied a moment ago may have data that the store does not know of yet.
+        var mayHaveData = stored.Count > 0 || present?.Statement is { Count: Count.Number { Value: 1 }, Program.HasStorage: true };
+        var hasHadOne = mayHaveData && stored.TrueForAll(it => it.Id.Index == 0) && (present is null || IsSingle(present.Statement));
         // An envoy brings a new member up to date itself.
         if (!hasHadOne || IsSingle(statement) || statement.Program.Envoy is not null)
             return null;

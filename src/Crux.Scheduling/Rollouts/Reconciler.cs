@@ -84,7 +84,9 @@ internal sealed class Reconciler(ServiceFacts facts, Wave? wave) : ServiceStep
             WaitsFor = $"{user} to leave {facts.Nodes[best!.Node].Inventory.Name}, before it stops there";
         }
         var isHeld = user is not null || (kept is null && facts.Envoy?.PermitsStop(index) == false);
-        Retire(facts.At(index), instance => isHeld || instance == kept);
+        // While none is known to serve, any of them may have begun to since its last report.
+        var isUndecided = kept is { IsServing: false };
+        Retire(facts.At(index), instance => isHeld || instance == kept || (isUndecided && IsWorthKeeping(instance)));
         if (kept is null)
             return;
         OutOfPlace[kept.Assignment.Id] = misplacement!.Reason;

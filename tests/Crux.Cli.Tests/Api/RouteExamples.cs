@@ -113,6 +113,7 @@ internal static class RouteExamples
             ("volume snapshot", new { volume = "db1.0" }),
             ("volume restore", new { volume = "db1.0" }),
             ("backup target rm", new { }),
+            ("backup target claim", new { }),
             ("backup now", new { }),
             ("backup verify", new { }),
             ("backup rm", new { id = "abcdef12" }),

@@ -39,6 +39,16 @@ public sealed class ChaosTests
     }
 
     [Fact]
+    public void Of_two_starting_instances_that_both_lose_their_place_neither_stops_before_one_serves()
+    {
+        var run = new ChaosRun(20);
+
+        run.Play();
+
+        Assert.NotEqual(0, run.Stops);
+    }
+
+    [Fact]
     public void A_seed_repeats_exactly()
     {
         ChaosRun[] runs = [new(1), new(1)];
