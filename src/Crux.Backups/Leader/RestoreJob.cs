@@ -91,7 +91,9 @@ internal sealed class RestoreJob(NodeContext node, TargetStore targets, PartStor
             .. lacking.Select(name => new InfoWrite($"{IntentKeys.Volumes}{owner}.{name}", null)),
             .. mounts.Values.Select(mount =>
                 new InfoWrite($"{IntentKeys.Mounts}{owner}.{mount.Name}", new VolumeBinding(binding) { Path = mount.Source }.ToByteArray())),
-            .. stranded.Select(it => new InfoWrite(IntentKeys.Mounts + it.Id, null)),
+            // Proctor binds nothing during the hold that follows the restore of a site, so the instance would not start.
+            .. stranded.Select(it =>
+                new InfoWrite(IntentKeys.Mounts + it.Id, new VolumeBinding(binding) { Path = it.Binding.Path, Created = false }.ToByteArray())),
             new(IntentKeys.Moves + owner, null),
         ];
         List<string> warnings =

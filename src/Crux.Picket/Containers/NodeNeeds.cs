@@ -18,7 +18,7 @@ public static class NodeNeeds
     public static IEnumerable<(IEnumerable<string> Attributes, string Text)> Of(InstanceSpec spec)
     {
         if (LauncherVersion.NeededBy(spec) == ProtocolVersion.Current)
-            yield return ([CurrentLauncher], "its settings need a newer launcher than the node's");
+            yield return ([CurrentLauncher], "its settings need a newer launcher than the node's, which comes with the package");
         if (spec.Container is { Init: true })
             yield return ([InitAttribute], $"its init needs {ContainerInit.Program}, which is not installed ('init off' does without)");
         foreach (var grants in ConsentRules.NeedsOf(spec.Container))

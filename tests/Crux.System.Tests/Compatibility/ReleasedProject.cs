@@ -95,6 +95,15 @@ internal sealed class ReleasedProject(RunningFlock flock, MixedFlock mixed)
         Assert.Equal("blog-db-data\n", await shell.RunAsync("cat blog/pgdata/note"));
     }
 
+    /// <summary>With the launchers of the last release, which can't enforce what the project now gets.</summary>
+    public async Task AssertWaitsForLaunchersAsync()
+    {
+        var refusal = await Shell(Release.Today).RunAsync("crux apply blog/compose.yaml --wait", expected: 1);
+
+        Assert.Contains("need a newer launcher", refusal);
+        await AssertIntactAsync(Release.Today);
+    }
+
     private async Task AssertDataAsync(Release release)
     {
         var read = await Shell(release).RunAsync($"""

@@ -31,7 +31,7 @@ public sealed class UpgradeTests
         await mixed.UpgradeAsync(lastOld);
         await state.AssertIntactAsync(today);
         Assert.Equal(flock.Nodes.Count, mixed.LaunchersOf(today).Count);
-        await CarryOnAsync(flock, mixed, programs, state);
+        await CarryOnAsync(flock, mixed, programs, state, state.Project.ApplyAgainAsync);
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class UpgradeTests
         await mixed.WhenSettledAsync();
         Assert.Equal(flock.Nodes, flock.Overlaid());
         await state.AssertIntactAsync(today);
-        await CarryOnAsync(flock, mixed, programs, state);
+        await CarryOnAsync(flock, mixed, programs, state, state.Project.AssertWaitsForLaunchersAsync);
         Assert.Equal(flock.Nodes.Count, launchers.Count);
         Assert.Equal(launchers, mixed.LaunchersOf(old));
     }
@@ -79,13 +79,14 @@ public sealed class UpgradeTests
     }
 
     /// <summary>Goes on with what the last release has begun, and applies the same files again.</summary>
-    private static async Task CarryOnAsync(RunningFlock flock, MixedFlock mixed, TracedPrograms programs, ReleasedState state)
+    private static async Task CarryOnAsync(
+        RunningFlock flock, MixedFlock mixed, TracedPrograms programs, ReleasedState state, Func<Task> applyProject)
     {
         var today = mixed.Shell(Release.Today);
         await Task.WhenAll(
             FinishRolloutsAsync(today, programs),
             StartProcessesAsync(flock, today, programs, state),
-            state.Project.ApplyAgainAsync(),
+            applyProject(),
             state.Ledgers.GrowAsync(today));
         await state.WhenPsShowsAllAsync(today);
         state.AssertNotStartedAgain("migrate1_0");

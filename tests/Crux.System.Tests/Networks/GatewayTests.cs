@@ -74,7 +74,7 @@ public sealed class GatewayTests
             }
 
             """)));
-        await shell.RunAsync("crux apply mixed.khan --wait");
+        await shell.RunAsync($"{Release.Old.Cli} apply mixed.khan --wait");
         const string Calls = "for try in 1 2; do for page in page1 page2; do crux exec $page -- curl -sS 127.0.0.1:9000; done; done";
         Assert.Equal("2\n1\n2\n1\n", await shell.RunAsync(Calls));
     }

@@ -18,7 +18,7 @@ public sealed class FulcrumUpdateTests
         var pids = await flock.RunInstancesAsync("run ledger1 {\n  exec \"/bin/sleep\" \"7301\"\n  exclusive\n}");
 
         Assert.Contains("fulcrum_9 is not published", await flock.CruxAsync(5, "update", "fulcrum", "--to", "fulcrum_9"));
-        await flock.PublishScriptAsync("fulcrum_1", "echo 'no such table' >&2; exit 7", version: "0.1.9");
+        await flock.PublishScriptAsync("fulcrum_1", "echo 'no such table' >&2; exit 7", version: "0.3.0");
         Assert.Contains("older than the running", await flock.CruxAsync(5, "update", "fulcrum"));
         await flock.CruxAsync("operator", "key", "alice");
         await flock.CruxAsync("operator", "add", "alice", "--role", "trust", "--key", "alice.operator.pub");

@@ -50,8 +50,9 @@ internal sealed class GuardedChanges(RunningFlock flock)
     private async Task ChangeHordeAsync()
     {
         await flock.CruxAsync("node", "assign", "node2", "pool=web");
-        await flock.CruxAsync("horde", "create", "shop", "--nodes", "pool == \"web\"");
-        await flock.CruxAsync("apply", Write("x2"), "--horde", "shop", "--wait");
+        await flock.CruxAsync("horde", "create", "shop", "--nodes", "pool == \"web\"", "--allow", "host-network");
+        var list = flock.Write("naps.khan", "run nap1 x2 {\n  exec \"/bin/sleep\" \"7210\"\n  network host\n}");
+        await flock.CruxAsync("apply", list, "--horde", "shop", "--wait");
         await RefuseThenAllowAsync("node", "assign", "node2", "--unset", "pool");
 
         await flock.CruxAsync("node", "assign", "node2", "pool=web");

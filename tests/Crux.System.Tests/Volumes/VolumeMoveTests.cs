@@ -80,7 +80,8 @@ public sealed class VolumeMoveTests
         Assert.Contains("0 MiB free", await flock.CruxAsync(1, "volume", "move", BusyDatabase.Volume, "--to", target.Name, "--wait"));
     }
 
-    [Fact]
+    // It waits for two minutes. CopyStallTests checks the same in virtual time.
+    [Fact, Trait("Length", "Long")]
     public async Task A_move_is_undone_when_rsync_hangs_in_the_last_pass()
     {
         await using var flock = await StartAsync();
@@ -93,12 +94,12 @@ public sealed class VolumeMoveTests
         flock.Write("rsync", "#!/bin/sh\n[ -e data/cluster/postmaster.pid ] || exec sleep 7402\nexec /usr/bin/rsync \"$@\"\n");
         await shell.RunAsync("mount -t tmpfs -o mode=755 programs /usr/local/bin; install rsync /usr/local/bin");
         await flock.CruxAsync("volume", "move", BusyDatabase.Volume, "--to", target.Name);
-        await flock.WhenRunningAsync("sleep 7402", 1);
+        await shell.UntilAsync("pgrep -xf 'sleep 7402'");
 
         var undone = shell.Start("until crux volume ls --json | grep 'no progress'; do sleep 1; done");
         Assert.Equal(0, await undone.WaitForExitAsync(3 * RunningFlock.Limit, Cancel));
         Assert.Equal(source, await database.CheckAsync());
-        await flock.WhenRunningAsync("sleep 7402", 0);
+        await shell.UntilAsync("! pgrep -xf 'sleep 7402'");
     }
 
     private static async Task<RunningFlock> StartAsync()
