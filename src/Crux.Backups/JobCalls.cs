@@ -1,8 +1,8 @@
 using System.Threading.Channels;
+using Crux.Contracts.Instances;
 using Crux.Node.Systems;
-using Crux.Picket;
-using Crux.Placement;
 using Crux.Placement.Dean;
+using Crux.Plumbing;
 using Crux.Store;
 using Crux.Store.Manifests;
 using Grpc.Core;
@@ -23,7 +23,7 @@ internal static class JobCalls
     public static Member? FindLive(NodeContext node, NodeId id) => node.View.Current.Find(id) is { Status: MemberStatus.Alive } it ? it : null;
 
     /// <summary>Whether it is a failure of the work, and not of this program.</summary>
-    public static bool IsExpected(Exception problem) => PlacementFault.IsOfNetwork(problem)
+    public static bool IsExpected(Exception problem) => CallFault.IsOfNetwork(problem)
         || problem is GroupInfoException or SecretException or InstanceRefusedException or UnauthorizedAccessException;
 
     public static string Describe(Exception problem) => problem switch
@@ -81,7 +81,7 @@ internal static class JobCalls
         }
         catch (Exception problem) when (IsExpected(problem))
         {
-            throw PlacementFault.Refused(Describe(problem));
+            throw CallFault.Refused(Describe(problem));
         }
     }
 }

@@ -2,6 +2,8 @@ using System.Security.Cryptography;
 using System.Text;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
+using Crux.Contracts.Info;
+using Crux.Documents;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
 using Crux.Store;

@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Crux.Begat.Rules;
 using Crux.Begat.Storage;
+using Crux.Linux;
 
 namespace Crux.Begat;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Crux.Begat.Rules;
 using Crux.Begat.Storage;
-using Crux.Pastiche.Archives;
+using Crux.Plumbing.Archives;
 
 namespace Crux.Begat;
 

@@ -1,11 +1,11 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using Crux.Begat.Rules;
+using Crux.Linux;
 
 namespace Crux.Begat;
 
 /// <summary>Runs recipes on this machine. In bubblewrap a recipe sees the machine read-only, and has neither the project's folder nor a network.</summary>
-public sealed partial class Sandbox(string root, bool mayUseBubblewrap)
+public sealed class Sandbox(string root, bool mayUseBubblewrap)
 {
     /// <summary>Only the end of a longer output is kept.</summary>
     internal const int MaxOutputBytes = 1 << 20;
@@ -32,9 +32,6 @@ public sealed partial class Sandbox(string root, bool mayUseBubblewrap)
         "--die-with-parent", "--unshare-pid", step.Rule.HasNetwork ? "--unshare-ipc" : "--unshare-net",
     ];
 
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Kill(int pid, int signal);
-
     private (int, string) Run(BuildStep step, string folder, CancellationToken cancellationToken)
     {
         var (temporary, log) = (Directory.CreateDirectory(Path.Combine(folder, "tmp")).FullName, Path.Combine(folder, "log"));
@@ -52,7 +49,7 @@ public sealed partial class Sandbox(string root, bool mayUseBubblewrap)
         using (cancellationToken.Register(process.Kill))
             process.WaitForExit();
         // Whatever it left running in its session.
-        _ = Kill(-process.Id, KillSignal);
+        _ = Libc.Kill(-process.Id, KillSignal);
         cancellationToken.ThrowIfCancellationRequested();
         if (!File.Exists(log))
             throw new BuildException($"it could not be started: {process.StandardError.ReadToEnd().Trim()}. If bubblewrap can't work here, add --no-sandbox");

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using Crux.Cli.Completion;
-using Crux.Pastiche.Archives;
+using Crux.Plumbing.Archives;
 
 namespace Crux.Cli;
 

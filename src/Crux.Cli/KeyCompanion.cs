@@ -1,5 +1,5 @@
 using System.Text;
-using Crux.Node.Security;
+using Crux.Plumbing;
 
 namespace Crux.Cli;
 

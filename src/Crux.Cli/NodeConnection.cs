@@ -1,9 +1,9 @@
 using System.Net.Sockets;
+using Crux.Contracts;
 using Crux.Hordes;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
-using Crux.Services;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Grpc.Net.Client;

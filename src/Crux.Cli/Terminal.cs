@@ -1,3 +1,5 @@
+using Crux.Linux;
+
 namespace Crux.Cli;
 
 /// <summary>Where a command writes, and what can be shown there.</summary>

@@ -8,7 +8,7 @@ using Crux.Daemon.Overlay;
 using Crux.Daemon.Packaging;
 using Crux.Daemon.Run;
 using Crux.Daemon.Tour;
-using Crux.Node;
+using Crux.Plumbing;
 
 var root = new RootCommand(
     """

@@ -1,7 +1,6 @@
 using Crux.Intent.Hordes;
-using Crux.Node.Security;
 using Crux.Node.Systems;
-using Crux.Placement;
+using Crux.Plumbing;
 using Crux.Services;
 using Crux.Store;
 using Google.Protobuf;

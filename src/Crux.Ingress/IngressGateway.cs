@@ -1,5 +1,5 @@
+using Crux.Gateway;
 using Crux.Ingress.Serving;
-using Crux.Picket.Gateway;
 
 namespace Crux.Ingress;
 

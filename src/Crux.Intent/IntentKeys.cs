@@ -1,7 +1,7 @@
 namespace Crux.Intent;
 
 /// <summary>The keys of placement in group info.</summary>
-internal static class IntentKeys
+public static class IntentKeys
 {
     /// <summary>What proctor watches: placement, manifests and muster, at one revision.</summary>
     public const string All = "crux/";

@@ -1,7 +1,7 @@
 namespace Crux.Intent;
 
 /// <summary>How the names of instances, services and hordes relate.</summary>
-internal static class ServiceNames
+public static class ServiceNames
 {
     public static string ApiOf(string instance) => InstanceName.TryParse(instance, out var name, out _) ? name.Api : instance;
 

@@ -1,10 +1,10 @@
-using Crux.Node.Systems;
+using Crux.Documents;
 using Google.Protobuf;
 
 namespace Crux.Intent;
 
 /// <summary>Reads the body of a signed document, without checking the signature.</summary>
-internal static class SignedBodies
+public static class SignedBodies
 {
     private const int SignatureBytes = 64;
 

@@ -42,7 +42,7 @@ public static class KhanText
     public static string Quote(string text) => '"' + new StringBuilder(text)
         .Replace("\\", "\\\\").Replace("\"", "\\\"").Replace("\n", "\\n").Replace("\r", "\\r").Replace("\t", "\\t").Replace("${", "$${").ToString() + '"';
 
-    internal static string Normalize(string text) => text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
+    public static string Normalize(string text) => text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
 
     /// <summary>The same length, with nothing that a terminal would act on.</summary>
     internal static string Printable(string text) => string.Concat(text.Select(c => char.IsControl(c) ? ' ' : c));

@@ -1,6 +1,6 @@
+using Crux.Linux;
 using Crux.Node.Bootstrap;
 using Crux.Node.Confab;
-using Crux.Node.Flock;
 using Crux.Node.Security;
 using Crux.Node.Systems;
 using Crux.Services.Operator;

@@ -1,4 +1,5 @@
 using System.Text;
+using Crux.Contracts;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Registry;
 using Crux.Node.Confab;
@@ -12,10 +13,10 @@ public sealed class CruxNodeOptions
     public const string Section = "Crux";
 
     /// <summary>The flock's port unless told otherwise, UDP and TCP.</summary>
-    public const int DefaultPort = 23123;
+    public const int DefaultPort = NodeSockets.DefaultPort;
 
     /// <summary>The longest path of a Unix socket that Linux takes.</summary>
-    public const int MaxSocketPathBytes = 107;
+    public const int MaxSocketPathBytes = NodeSockets.MaxPathBytes;
 
     /// <summary>The longest rack name.</summary>
     public const int MaxRackBytes = 64;

@@ -20,13 +20,13 @@ public sealed class FileCacheOptions
     /// <summary>Local directories whose files are added to the cache when any node asks for their checksum. Default: none.</summary>
     public IList<string> Offer { get; init => field = value ?? []; } = [];
 
-    internal long? QuotaBytes => SizeText.ParseBytes(Quota);
+    public long? QuotaBytes => SizeText.ParseBytes(Quota);
 
-    internal long? MinFreeBytes => SizeText.ParseBytes(MinFree);
+    public long? MinFreeBytes => SizeText.ParseBytes(MinFree);
 
-    internal long? BytesPerSecond => SizeText.ParseBytesPerSecond(Bandwidth);
+    public long? BytesPerSecond => SizeText.ParseBytesPerSecond(Bandwidth);
 
-    internal TimeSpan ScrubSpan => DurationText.TryParse(ScrubPeriod, out var span, out _) ? span : TimeSpan.Zero;
+    public TimeSpan ScrubSpan => DurationText.TryParse(ScrubPeriod, out var span, out _) ? span : TimeSpan.Zero;
 
     internal IEnumerable<string> Problems()
     {

@@ -22,7 +22,7 @@ namespace Crux.Node;
 /// and fifty nodes must fit into one). It ends its open streams when it stops, so that nobody waits for them. It is built when it starts
 /// and not before: that is most of what the start of a node costs, and the flock needn't wait for it.
 /// </summary>
-internal sealed class GrpcHost : IAsyncDisposable
+public sealed class GrpcHost : IAsyncDisposable
 {
     /// <summary>What one call may say before its message; gRPC's own words and a trace take some hundreds of bytes.</summary>
     public const int MaxHeadersBytes = 8 * 1024;

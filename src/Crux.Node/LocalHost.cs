@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
+using Crux.Linux;
 using Crux.Listening;
 using Crux.Node.Security;
 using Crux.Node.Users;

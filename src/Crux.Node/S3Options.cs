@@ -14,10 +14,10 @@ public sealed class S3Options
     /// <summary>A PEM file with the certificate's private key. Default: the certificate's file.</summary>
     public string? CertificateKey { get; set; }
 
-    internal IPEndPoint? EndPoint =>
+    public IPEndPoint? EndPoint =>
         IPEndPoint.TryParse(Listen?.Trim().Replace("localhost:", "127.0.0.1:", StringComparison.OrdinalIgnoreCase) ?? "", out var endPoint) && endPoint.Port > 0 ? endPoint : null;
 
-    internal bool HasTls => !string.IsNullOrWhiteSpace(Certificate);
+    public bool HasTls => !string.IsNullOrWhiteSpace(Certificate);
 
     internal IEnumerable<string> Problems()
     {

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Diagnostics;
-using Crux.Services;
+using Crux.Contracts;
 
 namespace Crux.Overlay;
 

@@ -1,5 +1,5 @@
 using Crux.Node.Systems;
-using Crux.Placement;
+using Crux.Plumbing;
 using Grpc.Core;
 
 namespace Crux.Overlay;
@@ -56,7 +56,7 @@ internal sealed class CoordinatorDriver(NodeContext node, OverlayRolloutStore ro
             {
                 pause = await StepAsync(machine, cancellationToken);
             }
-            catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
+            catch (Exception problem) when (CallFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
             {
                 _obstacle = problem is RpcException failed ? failed.Status.Detail : problem.Message;
             }

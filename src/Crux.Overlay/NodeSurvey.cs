@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Crux.Node.Systems;
-using Crux.Placement;
+using Crux.Plumbing;
 using Google.Protobuf;
 
 namespace Crux.Overlay;
@@ -51,7 +51,7 @@ internal sealed class NodeSurvey(NodeContext node, ByteString order, bool checkO
                 new SyncRequest { Order = order, CheckOnly = checkOnly, Restart = restart }, deadline: DateTime.UtcNow + CallLimit, cancellationToken: cancellationToken);
             progress = new NodeProgress { Stage = progress.Stage, Reason = string.Concat(progress.Reason.Take(MaxReasonChars)), LastOutput = string.Concat(progress.LastOutput.TakeLast(MaxOutputChars)) };
         }
-        catch (Exception problem) when (PlacementFault.IsOfNetwork(problem))
+        catch (Exception problem) when (CallFault.IsOfNetwork(problem))
         {
             cancellationToken.ThrowIfCancellationRequested();
         }

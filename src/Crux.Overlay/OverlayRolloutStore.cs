@@ -1,4 +1,5 @@
-using Crux.Placement;
+using Crux.Contracts.Info;
+using Crux.Plumbing;
 using Crux.Store;
 using Google.Protobuf;
 
@@ -36,6 +37,6 @@ internal sealed class OverlayRolloutStore(IGroupInfo info)
             if (await TryWriteAsync(change(rollout), revision, cancellationToken))
                 return;
         }
-        throw PlacementFault.Refused("The update of fulcrum kept changing while it was written. Try again.");
+        throw CallFault.Refused("The update of fulcrum kept changing while it was written. Try again.");
     }
 }

@@ -1,7 +1,6 @@
+using Crux.Contracts.Files;
+using Crux.Documents;
 using Crux.Machines.Flock.Authority;
-using Crux.Node.Systems;
-using Crux.Pastiche;
-using Crux.Pastiche.Archives;
 using Google.Protobuf;
 
 namespace Crux.Overlay;
@@ -60,7 +59,7 @@ public static class OverlayRules
         {
             return order is { Sequence: > 0, StartLimitMs: > 0, ConfirmLimitMs: > 0 } && (order is { Instance: "", Checksum: "", Exec: "" }
                 || (InstanceName.TryParse(order.Instance, out var name, out _) && name.Api == Api && Checksum.TryParse(order.Checksum, out _, out _)
-                    && Path.GetFileName(order.Exec) == Api && ArtifactTree.Normalize(order.Exec) == order.Exec));
+                    && Path.GetFileName(order.Exec) == Api && ArtifactPath.Normalize(order.Exec) == order.Exec));
         }
         catch (InvalidDataException)
         {

@@ -1,6 +1,6 @@
-using Crux.Node.Security;
-using Crux.Pastiche;
-using Crux.Pastiche.Archives;
+using Crux.Contracts.Files;
+using Crux.Plumbing;
+using Crux.Plumbing.Archives;
 using Google.Protobuf;
 
 namespace Crux.Overlay;

@@ -1,7 +1,7 @@
 using Crux.Node.Systems;
-using Crux.Placement;
 using Crux.Placement.Muster;
 using Crux.Placement.Proctor;
+using Crux.Plumbing;
 using Crux.Store;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;

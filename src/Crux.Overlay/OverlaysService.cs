@@ -1,5 +1,5 @@
 using Crux.Node.Systems;
-using Crux.Placement;
+using Crux.Plumbing;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -23,7 +23,7 @@ internal sealed class OverlaysService(OverlaySystem system, NodeContext node) : 
         await system.Rollouts.ChangeAsync(rollout => DemandOlder(rollout).Supersede(request.Order, node.View.Current.Members.UnionBy(members, member => member.Id)), token);
 
         OverlayRollout DemandOlder(OverlayRollout stored) => FindProblem(stored.Order) is null && OverlayRules.Read(stored.Order)!.Sequence >= OverlayRules.Read(request.Order)!.Sequence
-            ? throw PlacementFault.Refused("A newer update of fulcrum was ordered meanwhile. See 'crux update status fulcrum'.")
+            ? throw CallFault.Refused("A newer update of fulcrum was ordered meanwhile. See 'crux update status fulcrum'.")
             : stored;
     }
 
@@ -32,7 +32,7 @@ internal sealed class OverlaysService(OverlaySystem system, NodeContext node) : 
         await system.Rollouts.ChangeAsync(
             rollout => rollout.IsActive() || rollout.Phase == OverlayPhase.Paused
                 ? new OverlayRollout(rollout) { Phase = OverlayPhase.Paused }
-                : throw PlacementFault.Refused("No update of fulcrum is running. See 'crux update status fulcrum'."),
+                : throw CallFault.Refused("No update of fulcrum is running. See 'crux update status fulcrum'."),
             context.CancellationToken);
         return await GetStatus(request, context);
     }
@@ -44,7 +44,7 @@ internal sealed class OverlaysService(OverlaySystem system, NodeContext node) : 
             if (CoordinatorDriver.CoordinatorOf(node.View.Current) is { } coordinator)
                 return await new OverlayPeers.OverlayPeersClient(node.Peers.Connect(coordinator)).GetStatusAsync(request, deadline: DateTime.UtcNow + ForwardLimit, cancellationToken: context.CancellationToken);
         }
-        catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !context.CancellationToken.IsCancellationRequested)
+        catch (Exception problem) when (CallFault.IsOfNetwork(problem) && !context.CancellationToken.IsCancellationRequested)
         {
             // The stored record still says what was ordered.
         }
@@ -65,13 +65,13 @@ internal sealed class OverlaysService(OverlaySystem system, NodeContext node) : 
             await survey.RefreshAsync("", cancellationToken);
             var nodes = survey.Describe(new OverlayRollout());
             if (nodes.Find(it => it.Stage == NodeStage.Refused) is { } refusing)
-                throw PlacementFault.Refused($"{refusing.Name} refused the update, and nothing was stopped. {refusing.Reason}");
+                throw CallFault.Refused($"{refusing.Name} refused the update, and nothing was stopped. {refusing.Reason}");
             var open = nodes.FindAll(it => it.Stage == NodeStage.Checking);
             await progress.WriteAsync(new CheckProgress { Checked = nodes.Count - open.Count, Nodes = nodes.Count }, cancellationToken);
             if (open.Count == 0)
                 return;
             if (node.Clock.Now() > deadline)
-                throw PlacementFault.Refused($"{open[0].Name} has not fetched the build in time, and nothing was stopped. Try again.");
+                throw CallFault.Refused($"{open[0].Name} has not fetched the build in time, and nothing was stopped. Try again.");
         }
     }
 }

@@ -1,5 +1,5 @@
 using Crux.Node.Systems;
-using Crux.Placement;
+using Crux.Plumbing;
 using Crux.Services.Operator;
 using Crux.Store;
 
@@ -13,7 +13,7 @@ internal static class QuorumProbe
         var keepers = (await KeeperQuery.ListAsync(node, cancellationToken)).Where(it => !it.Keeper.Learner).ToList();
         var view = node.View.Current;
         if (view.Voters.IsEmpty)
-            throw PlacementFault.Refused("The flock's voters are not known. See 'crux leader'.");
+            throw CallFault.Refused("The flock's voters are not known. See 'crux leader'.");
         var asked = view.Voters.Union(keepers.Select(it => NodeId.Read(it.Keeper.Node.Span)));
         var answers = (await Task.WhenAll(asked.Select(async id => (id, await AnswersAsync(id))))).ToDictionary();
         var alive = view.Members.Where(member => member.Status == MemberStatus.Alive).ToList();

@@ -1,3 +1,5 @@
+using Crux.Contracts.Files;
+
 namespace Crux.Pastiche;
 
 /// <summary>A file that something in group info depends on.</summary>

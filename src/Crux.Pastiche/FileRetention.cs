@@ -1,3 +1,4 @@
+using Crux.Contracts.Files;
 using Crux.Store;
 
 namespace Crux.Pastiche;
@@ -18,7 +19,7 @@ public sealed class FileRetention
     internal bool IsNeededHere(Checksum sum) => _local.Exists(files => files().Contains(sum));
 
     /// <summary>The owners of each referenced file.</summary>
-    internal async Task<ILookup<Checksum, string>> ReadOwnersAsync(CancellationToken cancellationToken)
+    public async Task<ILookup<Checksum, string>> ReadOwnersAsync(CancellationToken cancellationToken)
     {
         var references = new List<FileReference>();
         foreach (var files in _flockWide)

@@ -1,3 +1,5 @@
+using Crux.Contracts.Files;
+
 namespace Crux.Pastiche;
 
 /// <summary>This node's cache of files named by checksum.</summary>

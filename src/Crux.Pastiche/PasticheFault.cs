@@ -1,3 +1,4 @@
+using Crux.Contracts.Files;
 using Grpc.Core;
 
 namespace Crux.Pastiche;

@@ -1,3 +1,4 @@
+using Crux.Contracts.Files;
 using Microsoft.Extensions.Logging;
 
 namespace Crux.Pastiche;

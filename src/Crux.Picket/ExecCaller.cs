@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
-using Crux.Picket.Protocol;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Protocol;
 using Google.Protobuf;
 
 namespace Crux.Picket;

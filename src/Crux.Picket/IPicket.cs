@@ -1,5 +1,6 @@
+using Crux.Contracts.Instances;
+using Crux.Launcher.Disks;
 using Crux.Machines.Registry;
-using Crux.Picket.Disks;
 
 namespace Crux.Picket;
 
@@ -9,6 +10,12 @@ public interface IPicket
 {
     /// <summary>The volumes on this node, as of the last list of <see cref="WatchAsync"/> or later.</summary>
     IReadOnlyList<VolumeStatus> Volumes { get; }
+
+    /// <summary>Whether instances can have private networks here.</summary>
+    bool HasPrivateNetworks { get; }
+
+    /// <summary>Those attributes of <see cref="NodeNeeds"/> that this node has.</summary>
+    IEnumerable<string> ContainerAttributes { get; }
 
     /// <summary>
     /// All instances, now and after each change; a slow reader skips to the newest. The first list comes when the instances of an earlier daemon have been adopted.

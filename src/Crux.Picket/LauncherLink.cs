@@ -1,14 +1,15 @@
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
 using Crux.Node;
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
-using Crux.Picket.Protocol;
 using Crux.Services;
 
 namespace Crux.Picket;
 
 /// <summary>The node's connection to its launcher. It follows the launcher's snapshots, and starts a launcher if the node has no other.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, PicketReporter reporter)
+public sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, PicketReporter reporter)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20), LongestPause = TimeSpan.FromMilliseconds(500);
 
@@ -26,9 +27,9 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
     private readonly Latest<CancellationTokenSource> _hung = new(new CancellationTokenSource());
     private long _revision;
 
-    public Volumes.FrozenOwners Frozen { get; } = new();
+    public FrozenOwners Frozen { get; } = new();
 
-    public string Folder { get; } = string.IsNullOrEmpty(options.Launcher) ? Launcher.FolderOf(options.StateDirectory) : Path.GetFullPath(options.Launcher);
+    public string Folder { get; } = string.IsNullOrEmpty(options.Launcher) ? LauncherHost.FolderOf(options.StateDirectory) : Path.GetFullPath(options.Launcher);
 
     /// <summary>Why the launcher can't be reached; null if it can, or has been away only briefly.</summary>
     public string? Problem => _state.Current.Problem;
@@ -171,7 +172,7 @@ internal sealed class LauncherLink(CruxNodeOptions options, TimeProvider time, P
     {
         try
         {
-            if (LauncherLog.IsInUse(Folder) || Launcher.FindPid(Folder) is not null)
+            if (LauncherLog.IsInUse(Folder) || LauncherHost.FindPid(Folder) is not null)
                 return false;
             var runtime = DotnetRuntime.Find();
             if (!File.Exists(runtime.Fulcrum))

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
-using Crux.Picket.Protocol;
+using Crux.Launcher.Launching;
+using Crux.Launcher.Protocol;
 
 namespace Crux.Picket;
 

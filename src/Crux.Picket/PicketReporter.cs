@@ -1,9 +1,10 @@
+using Crux.Contracts.Instances;
 using Microsoft.Extensions.Logging;
 
 namespace Crux.Picket;
 
 /// <summary>Picket's log lines. Event ids 6100 to 6199, and 6600 to 6699.</summary>
-internal sealed partial class PicketReporter(ILogger logger)
+public sealed partial class PicketReporter(ILogger logger)
 {
     [LoggerMessage(EventId = 6100, Level = LogLevel.Information, Message = "Started a launcher in {Folder}.")]
     public partial void LauncherStarted(string folder);

@@ -1,3 +1,5 @@
+using Crux.Contracts.Instances;
+
 namespace Crux.Picket;
 
 /// <summary>What all processes of one instance use. A limit of 0 means none.</summary>

@@ -1,5 +1,5 @@
+using Crux.Launcher.Protocol;
 using Crux.Machines.Registry;
-using Crux.Picket.Protocol;
 using Crux.Services;
 using Crux.Services.Health;
 

@@ -1,5 +1,6 @@
+using Crux.Contracts.Instances;
+using Crux.Launcher.Protocol;
 using Crux.Machines.Registry;
-using Crux.Picket.Protocol;
 
 namespace Crux.Picket;
 

@@ -1,4 +1,5 @@
-using Crux.Picket.Protocol;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Protocol;
 
 namespace Crux.Picket;
 

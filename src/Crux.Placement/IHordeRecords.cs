@@ -3,7 +3,7 @@ using Crux.Intent.Hordes;
 namespace Crux.Placement;
 
 /// <summary>A node's copy of the hordes. <c>Crux.Hordes</c> keeps it, and puts it into the node's operator board.</summary>
-internal interface IHordeRecords
+public interface IHordeRecords
 {
     HordeAuthority Current { get; }
 

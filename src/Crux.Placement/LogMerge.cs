@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
-using Crux.Picket;
+using Crux.Contracts.Instances;
 using Grpc.Core;
 
 namespace Crux.Placement;

@@ -4,7 +4,7 @@ using Crux.Node.Systems;
 namespace Crux.Placement;
 
 /// <summary>Connects the checks of signatures to a running node.</summary>
-internal static class NodeSignatures
+public static class NodeSignatures
 {
     extension(Signatures)
     {

@@ -6,12 +6,7 @@ namespace Crux.Placement;
 /// <summary>The errors of this project's gRPC methods. <c>crux</c> shows their message as it is.</summary>
 internal static class PlacementFault
 {
-    public static RpcException Refused(string message) => new(new Status(StatusCode.FailedPrecondition, message));
-
     /// <summary>A refusal of what the change would do, for which <c>crux</c> exits with 1.</summary>
     public static RpcException WouldStop(string message) =>
         new(new Status(StatusCode.FailedPrecondition, message), new Metadata { { StopText.Trailer, "1" } });
-
-    /// <summary>Whether a call to another node failed in one of the ways that a network allows.</summary>
-    public static bool IsOfNetwork(Exception problem) => problem is RpcException or IOException or OperationCanceledException or InvalidOperationException;
 }

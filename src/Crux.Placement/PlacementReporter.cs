@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace Crux.Placement;
 
 /// <summary>The log of proctor and dean: events 6300-6399 and 6700-6799, category <c>Crux.Placement</c>.</summary>
-internal sealed partial class PlacementReporter(ILoggerFactory loggers)
+public sealed partial class PlacementReporter(ILoggerFactory loggers)
 {
     private readonly ILogger _logger = loggers.CreateLogger("Crux.Placement");
 
@@ -50,8 +50,8 @@ internal sealed partial class PlacementReporter(ILoggerFactory loggers)
     public partial void Commanded(string name, string command);
 
     [LoggerMessage(EventId = 6770, Level = LogLevel.Information, Message = "The step {Step} of a move is done for the volumes of {Owner}.")]
-    public partial void VolumesChanged(string owner, Picket.VolumeChangeKind step);
+    public partial void VolumesChanged(string owner, Contracts.Instances.VolumeChangeKind step);
 
     [LoggerMessage(EventId = 6771, Level = LogLevel.Warning, Message = "The step {Step} of a move fails for the volumes of {Owner}: {Problem}")]
-    public partial void VolumeChangeDelayed(string owner, Picket.VolumeChangeKind step, string problem);
+    public partial void VolumeChangeDelayed(string owner, Contracts.Instances.VolumeChangeKind step, string problem);
 }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Proctor;
 using Google.Protobuf;
@@ -36,7 +37,7 @@ internal static class StateParts
                 if (!await reader.MoveNextAsync())
                     yield break;
             }
-            catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
+            catch (Exception problem) when (CallFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
             {
                 // Not FailedPrecondition: a command that waits takes that for a refusal, and would not look again.
                 instead = isFirst ? substitute(problem) : throw new RpcException(new Status(

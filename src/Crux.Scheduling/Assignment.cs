@@ -4,5 +4,5 @@ namespace Crux.Scheduling;
 public sealed partial class Assignment
 {
     /// <summary>The id under which picket runs it: <c>web1.0.3-17</c>. It is made once, since an assignment never changes.</summary>
-    internal string Id => field ??= $"{Service}.{Index}.{Epoch}-{Serial}";
+    public string Id => field ??= $"{Service}.{Index}.{Epoch}-{Serial}";
 }

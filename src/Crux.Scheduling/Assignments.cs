@@ -3,7 +3,7 @@ using Crux.Machines.Registry;
 namespace Crux.Scheduling;
 
 /// <summary>What follows from the messages between proctor and the deans.</summary>
-internal static class Assignments
+public static class Assignments
 {
     /// <summary>The most instances on one node.</summary>
     public const int MaxPerNode = 1_000;

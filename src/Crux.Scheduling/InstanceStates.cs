@@ -1,5 +1,5 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
-using Crux.Picket;
 
 namespace Crux.Scheduling;
 
@@ -54,7 +54,7 @@ public static class InstanceStates
     };
 
     /// <summary>A dean's report of one instance, as an operator sees it.</summary>
-    internal static InstanceState Describe(NodeId node, NodeInventory inventory, InstanceReport report) => new()
+    public static InstanceState Describe(NodeId node, NodeInventory inventory, InstanceReport report) => new()
     {
         Name = ServiceNames.ApiOf(report.Status.Instance),
         List = report.Local ? LocalList : report.Assignment?.List ?? "",
@@ -66,8 +66,9 @@ public static class InstanceStates
         Stage = Assignments.StageOf(report.Traffic).ToString().ToLowerInvariant(),
     };
 
-    internal static bool Matches(StateRequest request, InstanceState instance) =>
-        (request.IncludeStopped || instance.State != Stopped)
+    public static bool Matches(StateRequest request, InstanceState instance) =>
+        !request.OnlySummary
+        && (request.IncludeStopped || instance.State != Stopped)
         && (request.Service.Length == 0 || request.Service == instance.Name || request.Service == instance.Status.Instance)
         && ServiceNames.IsIn(request.Horde, instance.Name)
         && (!request.HasIndex || request.Index == instance.Status.Index)

@@ -1,4 +1,4 @@
 namespace Crux.Scheduling;
 
 /// <summary>A question to proctor has no answer. The message is for the operator.</summary>
-internal sealed class RefusalException(string message) : Exception(message);
+public sealed class RefusalException(string message) : Exception(message);

@@ -1,7 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
+using Crux.Contracts.Info;
 using Crux.Node.Bootstrap;
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Crux.Services.Operator;
 using Crux.Store.Apps;
 using Crux.Store.Calls;
@@ -37,7 +39,7 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
 
     private readonly NodeContext _context;
     private readonly GroupInfoOptions _options;
-    private readonly Signal _changed = new(), _sealNews = new();
+    private readonly ChangeSignal _changed = new(), _sealNews = new();
     private readonly Channel<bool> _calls = Channel.CreateBounded<bool>(MaxCalls);
     private volatile IInfoBackend? _backend;
     private int _watches;
@@ -304,7 +306,7 @@ public sealed class GroupInfoSystem : INodeSystem, IGroupInfo
             var news = _sealNews.Next;
             if (await ReadUuidAsync(cancellationToken) is { } uuid && uuid != known)
                 return uuid;
-            await Signal.WaitAsync(news, SealCheckPeriod, _context.Clock, cancellationToken);
+            await ChangeSignal.WaitAsync(news, SealCheckPeriod, _context.Clock, cancellationToken);
         }
     }
 

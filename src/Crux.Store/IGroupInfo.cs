@@ -1,3 +1,5 @@
+using Crux.Contracts.Info;
+
 namespace Crux.Store;
 
 /// <summary>The flock's durable, replicated key/value store. Every node can use it; reads and writes are linearizable.</summary>

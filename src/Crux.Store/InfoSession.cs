@@ -1,4 +1,5 @@
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Crux.Services;
 using Crux.Store.Calls;
 using Crux.Store.Discovery;
@@ -19,7 +20,7 @@ internal sealed class InfoSession : IInfoBackend
 
     private readonly NodeContext _context;
     private readonly GroupInfoOptions _options;
-    private readonly Signal _changed;
+    private readonly ChangeSignal _changed;
     private readonly CancellationTokenSource _ending;
     private readonly RaftTransport _transport;
     private readonly RosterDriver _roster;
@@ -31,7 +32,7 @@ internal sealed class InfoSession : IInfoBackend
     private int _searches;
     private volatile bool _isRosterChanging = true;
 
-    public InfoSession(NodeContext context, Id128 uuid, Birth? successor, GroupInfoOptions options, InfoReporter reporter, Signal changed, CancellationToken stopping)
+    public InfoSession(NodeContext context, Id128 uuid, Birth? successor, GroupInfoOptions options, InfoReporter reporter, ChangeSignal changed, CancellationToken stopping)
     {
         (_context, Uuid, _options, _changed, _startedAt) = (context, uuid, options, changed, context.Clock.Now());
         _ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
@@ -202,7 +203,7 @@ internal sealed class InfoSession : IInfoBackend
             var pause = Births.Birth is null ? await SeekBirthAsync() : await TendAsync();
             Births.Save();
             await Task.Delay(BusyPause, _context.Clock.Time, Ended);
-            await Signal.WaitAsync(change, pause, _context.Clock, Ended);
+            await ChangeSignal.WaitAsync(change, pause, _context.Clock, Ended);
         }
     }
 

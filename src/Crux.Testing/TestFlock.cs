@@ -1,5 +1,6 @@
 using Crux.Node;
 using Crux.Node.Security;
+using Crux.Plumbing;
 using Crux.Testing.Network;
 using Crux.Testing.Time;
 

@@ -116,7 +116,7 @@ public sealed class CheckTests : IDisposable
     {
         var path = Path.Combine(_files.Directory, name);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        Node.Security.DurableFile.Create(path, "rubbish"u8);
+        Plumbing.DurableFile.Create(path, "rubbish"u8);
         await using var check = FulcrumProcess.Start(_files.Directory, _files.Flags("check", 1));
         Assert.Equal(3, await check.Exit());
         await check.Says(lesson);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using Crux.Hollow.Site;
 using Crux.Node;
+using Crux.Plumbing;
 
 namespace Crux.Hollow;
 

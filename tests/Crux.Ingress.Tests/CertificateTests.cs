@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Crux.Contracts.Info;
 using Crux.Ingress.Certificates;
 using Crux.Ingress.Operations;
 using Crux.Ingress.Tables;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Ingress.Tests;

@@ -1,6 +1,6 @@
 using System.Net;
+using Crux.Gateway;
 using Crux.Ingress.Serving;
-using Crux.Picket.Gateway;
 using Microsoft.AspNetCore.Http;
 
 namespace Crux.Ingress.Tests;

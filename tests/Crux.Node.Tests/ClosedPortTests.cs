@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Crux.Linux;
 using Crux.Node.Confab;
 using Crux.Protos;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,6 +1,6 @@
+using Crux.Documents;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
-using Crux.Node.Systems;
 using Google.Protobuf;
 
 namespace Crux.Overlay.Tests;
@@ -15,7 +15,7 @@ public sealed class NodeOverlayTests
     internal static ByteString Signed(OverlayOrder order, string kind = OverlayRules.Kind)
     {
         using var key = OperatorKey.Create();
-        return ByteString.CopyFrom(SignedDocument.Sign(key, kind, "hall/mill", order.ToByteArray()));
+        return ByteString.CopyFrom(SignedDocument.Sign(key.Signer, kind, "hall/mill", order.ToByteArray()));
     }
 
     [Fact]

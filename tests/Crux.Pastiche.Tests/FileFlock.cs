@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using Crux.Contracts.Files;
 using Crux.Node;
 using Crux.Node.Systems;
 using Crux.Node.Tests.Systems;
+using Crux.Pastiche.Hosting;
 using Crux.System.Tests.Lab;
 using Google.Protobuf;
 using Grpc.Core;

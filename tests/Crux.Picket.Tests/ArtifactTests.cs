@@ -1,4 +1,5 @@
-using Crux.Picket.Launching;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
 using Crux.Picket.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;
 using static Crux.Picket.Tests.Lab.Specs;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using Crux.Contracts.Instances;
 using Crux.Picket.Tests.Lab;
 using Grpc.Health.V1;
 using Grpc.HealthCheck;

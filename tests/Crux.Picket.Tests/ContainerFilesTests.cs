@@ -1,5 +1,6 @@
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
+using Crux.Linux;
 using Crux.Picket.Tests.Lab;
 using Crux.System.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;
@@ -105,7 +106,7 @@ public sealed class ContainerFilesTests
     private static async Task RebootAsync(LauncherLab launcher, string id)
     {
         await launcher.KillLauncherAsync();
-        Launcher.KillAll(launcher.Node.LauncherFolder);
+        LauncherHost.KillAll(launcher.Node.LauncherFolder);
         launcher.StartLauncher();
         await launcher.Node.WhenAsync(id, InstancePhase.Stopped);
     }

@@ -1,5 +1,6 @@
-using Crux.Picket.Containers;
-using Crux.Picket.Linux;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Containers;
+using Crux.Linux;
 using Crux.Picket.Tests.Lab;
 using Crux.System.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;

@@ -1,5 +1,6 @@
-using Crux.Picket.Linux;
-using Crux.Picket.Protocol;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
 using Crux.Picket.Tests.Lab;
 using Crux.System.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;
@@ -92,8 +93,8 @@ public sealed class ContainerRestrictionTests
             new() { Container = new() { Tmpfs = { new TmpfsSpec { Owner = new() } } } },
         ];
 
-        Assert.All(specs, spec => Assert.Equal(4u, LauncherVersion.NeededBy(spec)));
-        Assert.Equal(3u, LauncherVersion.NeededBy(new() { Container = new() { Tmpfs = { new TmpfsSpec { Path = "/tmp", SizeBytes = 9 } } } }));
+        Assert.All(specs, spec => Assert.Equal(4u, SpecVersion.NeededBy(spec)));
+        Assert.Equal(3u, SpecVersion.NeededBy(new() { Container = new() { Tmpfs = { new TmpfsSpec { Path = "/tmp", SizeBytes = 9 } } } }));
     }
 
     [Fact]

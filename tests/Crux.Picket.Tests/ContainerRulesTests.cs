@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
-using Crux.Picket.Containers;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Containers;
 
 namespace Crux.Picket.Tests;
 

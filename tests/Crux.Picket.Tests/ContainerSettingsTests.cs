@@ -1,6 +1,7 @@
 using System.Diagnostics;
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
+using Crux.Linux;
 using Crux.Picket.Tests.Lab;
 using Crux.System.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;

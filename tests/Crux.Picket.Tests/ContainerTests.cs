@@ -1,7 +1,7 @@
-using Crux.Node.Systems;
-using Crux.Picket.Containers;
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Containers;
+using Crux.Launcher.Launching;
+using Crux.Linux;
 using Crux.Picket.Tests.Lab;
 using Crux.System.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;
@@ -65,7 +65,7 @@ public sealed class ContainerTests
             await lab.RunAsync(Once(id, "rm /a && touch /v/$(id -u) && chown 70 /etc/group && su app -c 'id -u'").In(image).WithVolume(path: "/v"), InstancePhase.Exited);
             Assert.Equal("70\n", (await lab.StopAsync(id)).LastOutput);
         }
-        Assert.True(InstanceUsers.IsInstance(Libc.OwnerOf(Path.Combine(Assert.Single(lab.Picket.Volumes).Path, "0"))));
+        Assert.True(ReservedUsers.IsInstance(Libc.OwnerOf(Path.Combine(Assert.Single(lab.Picket.Volumes).Path, "0"))));
         if (CgroupTree.Find().Limits)
             Assert.Equal("killed: out of memory", (await lab.RunAsync(Once("big", "dd if=/dev/zero of=/dev/null bs=64M count=1").In(image).With(it => it.MemoryBytes = 16 << 20), InstancePhase.Failed)).LastExit);
     }

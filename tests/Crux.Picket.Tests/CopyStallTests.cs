@@ -1,7 +1,9 @@
+using Crux.Contracts.Instances;
 using Crux.Picket.Tests.Lab;
 using Crux.Picket.Volumes;
 using Crux.Placement;
 using Crux.Placement.Volumes;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Grpc.Core;
 using Microsoft.Extensions.Time.Testing;

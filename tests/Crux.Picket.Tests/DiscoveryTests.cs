@@ -1,12 +1,12 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using Crux.Contracts.Instances;
+using Crux.Gateway;
+using Crux.Linux;
 using Crux.Machines.Registry;
 using Crux.Picket.Discovery;
 using Crux.Picket.Dns;
-using Crux.Picket.Gateway;
-using Crux.Picket.Linux;
-using Crux.Picket.Proxy;
 using Crux.Picket.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;
 using static Crux.Picket.Tests.Lab.Specs;

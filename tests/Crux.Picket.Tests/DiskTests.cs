@@ -1,6 +1,8 @@
 using System.Diagnostics;
-using Crux.Picket.Disks;
-using Crux.Picket.Linux;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Disks;
+using Crux.Linux;
+using Crux.Picket.Hosting;
 using Crux.Picket.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;
 using static Crux.Picket.Tests.Lab.Specs;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Crux.Picket.Linux;
+using Crux.Linux;
 using Crux.Picket.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;
 using static Crux.Picket.Tests.Lab.Specs;

@@ -1,4 +1,5 @@
-using Crux.Picket.Linux;
+using Crux.Contracts.Instances;
+using Crux.Linux;
 using Crux.Picket.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;
 using static Crux.Picket.Tests.Lab.Specs;

@@ -1,6 +1,6 @@
 using System.Net;
-using Crux.Picket.Containers;
-using Crux.Picket.Networks;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Networks;
 using static Crux.Picket.Tests.Lab.Specs;
 
 namespace Crux.Picket.Tests;

@@ -1,4 +1,5 @@
-using Crux.Picket.Launching;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
 using static Crux.Picket.Tests.Lab.Specs;
 
 namespace Crux.Picket.Tests;

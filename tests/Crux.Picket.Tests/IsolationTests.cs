@@ -1,7 +1,7 @@
 using System.Globalization;
-using Crux.Node.Systems;
-using Crux.Picket.Linux;
-using Crux.Picket.Protocol;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
 using Crux.Picket.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;
 using static Crux.Picket.Tests.Lab.Specs;
@@ -34,7 +34,7 @@ public sealed class IsolationTests
             """;
         var lines = (await lab.RunAsync(Once("a", script), InstancePhase.Exited, lab.Pack(("data", [])))).LastOutput.TrimEnd().Split('\n');
         var user = uint.Parse(lines[0], CultureInfo.InvariantCulture);
-        Assert.True(InstanceUsers.IsInstance(user) && !ProcessStat.RunsAs(other.Pid, user));
+        Assert.True(ReservedUsers.IsInstance(user) && !ProcessStat.RunsAs(other.Pid, user));
         Assert.Equal(["CapEff:\t0000000000000000", "NoNewPrivs:\t1"], lines[1..]);
     }
 
@@ -68,7 +68,7 @@ public sealed class IsolationTests
         Assert.Equal(!limits, lab.Picket.Warnings.Any(warning => warning.Contains("not enforced", StringComparison.Ordinal)));
         if (!limits)
             return;
-        var cgroups = new Launching.InstanceFolder(lab.FolderOf("a")).ReadState().Cgroups;
+        var cgroups = new Launcher.Launching.InstanceFolder(lab.FolderOf("a")).ReadState().Cgroups;
         var quota = cgroups.SelectMany(path => new[] { $"{path}/cpu.max", $"{path}/cpu.cfs_quota_us" }).Single(File.Exists);
         Assert.Equal("25000", (await File.ReadAllTextAsync(quota, Cancel)).Split(' ', '\n')[0]);
         var hungry = Exec("b", "/bin/dd", "if=/dev/zero", "of=/dev/null", "bs=64M", "count=1").With(it => (it.MemoryBytes, it.Restart) = (16 << 20, RestartPolicy.Never));

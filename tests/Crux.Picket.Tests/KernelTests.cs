@@ -1,7 +1,8 @@
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
 using Crux.Picket.Kernel;
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
-using Crux.Picket.Protocol;
 using Crux.Picket.Tests.Lab;
 using static Crux.Picket.Tests.Lab.Specs;
 

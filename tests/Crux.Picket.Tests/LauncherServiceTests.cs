@@ -1,7 +1,8 @@
 using System.Diagnostics;
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
-using Crux.Picket.Protocol;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
 using Crux.Picket.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;
 using static Crux.Picket.Tests.Lab.Specs;
@@ -29,7 +30,7 @@ public sealed class LauncherServiceTests : IDisposable
         Start(Command);
         await UntilAsync(async () => await Record.ExceptionAsync(() => lab.Picket.StartAsync(Sleeper("b"), [], Cancel)) is null, "the second launcher");
         Assert.Equal(before.Pid, (await lab.ListAsync())[0].Pid);
-        Assert.False(Directory.Exists(Launcher.FolderOf(lab.Context.Options.StateDirectory)), "The node starts no launcher of its own.");
+        Assert.False(Directory.Exists(LauncherHost.FolderOf(lab.Context.Options.StateDirectory)), "The node starts no launcher of its own.");
         Assert.Equal(0, await ExitCodeAsync(Start([.. Command, "--stop-all"])));
         Assert.False(IsAlive(before.Pid));
     }
@@ -79,7 +80,7 @@ public sealed class LauncherServiceTests : IDisposable
     public void Dispose()
     {
         _launchers.ForEach(launcher => launcher.Kill());
-        Launcher.KillAll(_folder);
+        LauncherHost.KillAll(_folder);
         _launchers.ForEach(launcher => launcher.Dispose());
         Directory.Delete(_folder, recursive: true);
     }

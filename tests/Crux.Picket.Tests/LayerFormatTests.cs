@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
-using Crux.Pastiche;
-using Crux.Picket.Containers;
+using Crux.Contracts.Files;
+using Crux.Launcher.Containers;
 using Crux.Picket.Tests.Lab;
 
 namespace Crux.Picket.Tests;

@@ -1,6 +1,6 @@
-using Crux.Picket.Containers;
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
+using Crux.Launcher.Containers;
+using Crux.Launcher.Launching;
+using Crux.Linux;
 using Crux.Picket.Tests.Lab;
 
 namespace Crux.Picket.Tests;

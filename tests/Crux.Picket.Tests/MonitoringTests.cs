@@ -1,5 +1,5 @@
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
+using Crux.Launcher.Launching;
+using Crux.Picket.Kernel;
 
 namespace Crux.Picket.Tests;
 

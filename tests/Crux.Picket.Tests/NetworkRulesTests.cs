@@ -1,6 +1,7 @@
-using Crux.Picket.Gateway;
-using Crux.Picket.Launching;
-using Crux.Picket.Networks;
+using Crux.Contracts.Instances;
+using Crux.Gateway;
+using Crux.Launcher.Launching;
+using Crux.Launcher.Networks;
 using Google.Protobuf;
 using static Crux.Picket.Tests.Lab.Specs;
 

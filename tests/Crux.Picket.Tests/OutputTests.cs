@@ -1,6 +1,7 @@
 using System.Text;
-using Crux.Picket.Launching;
-using Crux.Picket.Protocol;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
+using Crux.Launcher.Protocol;
 using Crux.Picket.Tests.Lab;
 using static Crux.Picket.Tests.Lab.Specs;
 

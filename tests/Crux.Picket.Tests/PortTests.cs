@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using Crux.Picket.Checks;
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
-using Crux.Picket.Protocol;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
+using Crux.Launcher.Networks;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
+using Crux.Picket.Hosting;
 using Crux.Picket.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;
 using static Crux.Picket.Tests.Lab.Specs;

@@ -1,5 +1,7 @@
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
 using Crux.Picket.Discovery;
-using Crux.Picket.Launching;
+using Crux.Picket.Hosting;
 using Crux.Picket.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;
 using static Crux.Picket.Tests.Lab.Specs;

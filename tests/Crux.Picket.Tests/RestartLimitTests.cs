@@ -1,5 +1,6 @@
-using Crux.Picket.Launching;
-using Crux.Picket.Protocol;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
+using Crux.Launcher.Protocol;
 
 namespace Crux.Picket.Tests;
 

@@ -1,7 +1,9 @@
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
 using Crux.Picket.Checks;
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
-using Crux.Picket.Protocol;
+using Crux.Picket.Tracking;
 
 namespace Crux.Picket.Tests;
 

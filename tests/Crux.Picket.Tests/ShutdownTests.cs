@@ -1,5 +1,6 @@
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
+using Crux.Linux;
 using Crux.Picket.Tests.Lab;
 using static Crux.Picket.Tests.Lab.PicketLab;
 using static Crux.Picket.Tests.Lab.Specs;
@@ -23,7 +24,7 @@ public sealed class ShutdownTests
             await lab.Picket.StartAsync(spec, [], Cancel);
             await UntilAsync(async () => await lab.LogAsync(spec.Id) == "ready\n", "the trap");
         }
-        await Launcher.ShutDownAsync(lab.LauncherFolder, Cancel);
+        await LauncherHost.ShutDownAsync(lab.LauncherFolder, Cancel);
         var ended = specs.OrderBy(spec => File.ReadAllText(Path.Combine(lab.FolderOf(spec.Id), "work", "ended")), StringComparer.Ordinal);
         Assert.Equal(["web", "db", "agent", "net"], ended.Select(spec => spec.Id));
 

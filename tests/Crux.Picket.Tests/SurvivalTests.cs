@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
-using Crux.Picket.Protocol;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
+using Crux.Picket.Hosting;
 using Crux.Picket.Tests.Lab;
 using Google.Protobuf;
 using static Crux.Picket.Tests.Lab.PicketLab;
@@ -20,7 +22,7 @@ public sealed class SurvivalTests
         const int SigStop = 19;
         await using var lab = await StartAsync();
         var (dying, _) = (await lab.RunAsync(Sleeper("dying")), await lab.RunAsync(Sleeper("healthy")));
-        var launcher = Launcher.FindPid(lab.LauncherFolder)!.Value;
+        var launcher = LauncherHost.FindPid(lab.LauncherFolder)!.Value;
 
         Libc.Kill(launcher, SigStop);
         Libc.Kill(dying.Pid, Libc.SigKill);
@@ -42,7 +44,7 @@ public sealed class SurvivalTests
         var before = await lab.RunAsync(Script("chat", "i=0; while [ ! -e quit ]; do i=$((i+1)); echo $i; echo $i >count; sleep 0.02; done; exit 7").With(it => it.Restart = RestartPolicy.Never));
         var work = Path.Combine(lab.FolderOf("chat"), "work");
         await lab.KillLauncherAsync();
-        await UntilAsync(() => Launcher.FindPid(lab.LauncherFolder) is not null, "the node to start another launcher");
+        await UntilAsync(() => LauncherHost.FindPid(lab.LauncherFolder) is not null, "the node to start another launcher");
         await lab.Flock.CrashAsync(1);
         await ProgressAsync();
         await lab.KillLauncherAsync();
@@ -131,7 +133,7 @@ public sealed class SurvivalTests
         var cgroups = new InstanceFolder(lab.FolderOf("a")).ReadState().Cgroups;
         await lab.Flock.CrashAsync(1);
         PicketSystem.KillAll(lab.Context.Options.StateDirectory);
-        Assert.False(IsAlive(before.Pid) || cgroups.Any(Directory.Exists) || Launcher.FindPid(lab.LauncherFolder) is not null);
+        Assert.False(IsAlive(before.Pid) || cgroups.Any(Directory.Exists) || LauncherHost.FindPid(lab.LauncherFolder) is not null);
 
         // Launchers of other tests share this machine's ports, and would take a free one that is low enough.
         var folder = new InstanceFolder(lab.FolderOf("a"));
@@ -162,7 +164,7 @@ public sealed class SurvivalTests
         await using var lab = await StartAsync();
         var status = await lab.RunAsync(Script("a", "trap 'sleep 0.2; echo saved >result; exit' TERM; echo ready; sleep 600 & wait"), InstancePhase.Starting);
         await UntilAsync(async () => await lab.LogAsync("a") == "ready\n", "the trap");
-        await Launcher.ShutDownAsync(lab.LauncherFolder, Cancel);
+        await LauncherHost.ShutDownAsync(lab.LauncherFolder, Cancel);
         Assert.False(IsAlive(status.Pid));
         Assert.Equal("saved\n", await File.ReadAllTextAsync(Path.Combine(lab.FolderOf("a"), "work", "result"), Cancel));
     }
@@ -182,7 +184,7 @@ public sealed class SurvivalTests
         var pid = (await lab.ListAsync())[0].Pid;
         await lab.Flock.CrashAsync(1);
         await UntilAsync(() => !IsAlive(pid), "the lease to end the process");
-        await UntilAsync(() => Launcher.FindPid(lab.LauncherFolder) is null, "the launcher to exit, with no node and no process");
+        await UntilAsync(() => LauncherHost.FindPid(lab.LauncherFolder) is null, "the launcher to exit, with no node and no process");
 
         await lab.Flock.StartNodeAsync(1);
         var ended = await lab.WhenAsync("a", InstancePhase.NoLease);
@@ -196,7 +198,7 @@ public sealed class SurvivalTests
     {
         await using var lab = await StartAsync();
         var status = await lab.RunAsync(Sleeper("a"), InstancePhase.Starting);
-        var launcher = Launcher.FindPid(lab.LauncherFolder);
+        var launcher = LauncherHost.FindPid(lab.LauncherFolder);
         var random = new Random(87);
         for (var i = 0; i < 100; i++)
         {
@@ -206,7 +208,7 @@ public sealed class SurvivalTests
         }
         Assert.Contains("protocol version 1, not 2", await SendAsync(Wire.Frame(new Request { Version = 2, Stop = "a" })), StringComparison.Ordinal);
         Assert.Contains("instance id", await SendAsync(Wire.Frame(new Request { Version = 1, Start = new() { Spec = Sleeper("../a") } })), StringComparison.Ordinal);
-        Assert.Equal(launcher, Launcher.FindPid(lab.LauncherFolder));
+        Assert.Equal(launcher, LauncherHost.FindPid(lab.LauncherFolder));
         Assert.True(IsAlive(status.Pid));
 
         async Task<string> SendAsync(byte[] bytes)

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
+using Crux.Launcher.Disks;
+using Crux.Launcher.Launching;
 using Crux.Pastiche.Tests;
-using Crux.Picket.Disks;
-using Crux.Picket.Launching;
 
 namespace Crux.Picket.Tests;
 

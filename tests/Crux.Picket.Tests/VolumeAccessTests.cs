@@ -1,3 +1,4 @@
+using Crux.Contracts.Instances;
 using Crux.Picket.Tests.Lab;
 using Crux.Picket.Volumes;
 

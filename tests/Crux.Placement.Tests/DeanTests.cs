@@ -1,7 +1,7 @@
+using Crux.Contracts.Instances;
 using Crux.Intent.Lists;
 using Crux.Khan.Planning;
 using Crux.Node;
-using Crux.Picket;
 using Crux.Placement.Dean;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling;

@@ -1,5 +1,5 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
-using Crux.Picket;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling.Proctor;
 using Crux.Scheduling.Volumes;

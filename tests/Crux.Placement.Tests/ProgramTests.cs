@@ -1,9 +1,9 @@
+using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
-using Crux.Node.Systems;
 using Crux.Placement.Commands;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling;
@@ -102,7 +102,7 @@ public sealed class ProgramTests
         Refuses(Sign(command, key), Sign(input, viewer), Sign(new(input) { Sequence = 2 }, key));
         Assert.Equal(input, verifier.Take(Sign(input, key)));
 
-        static byte[] Sign(NodeCommand body, OperatorKey signer) => SignedDocument.Sign(signer, CommandFormat.Kind, "a/b", body.ToByteArray());
+        static byte[] Sign(NodeCommand body, OperatorKey signer) => SignedDocument.Sign(signer.Signer, CommandFormat.Kind, "a/b", body.ToByteArray());
 
         void Refuses(params byte[][] documents) => Assert.All(documents, document => Assert.Throws<RpcException>(() => verifier.Take(document)));
     }

@@ -1,10 +1,10 @@
+using Crux.Contracts.Info;
+using Crux.Contracts.Instances;
 using Crux.Intent;
-using Crux.Picket;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling;
 using Crux.Scheduling.Jobs;
 using Crux.Scheduling.Leases;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Placement.Tests;

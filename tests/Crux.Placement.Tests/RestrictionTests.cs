@@ -1,4 +1,4 @@
-using Crux.Picket;
+using Crux.Contracts.Instances;
 using Crux.Placement.Tests.Simulation;
 
 namespace Crux.Placement.Tests;

@@ -1,8 +1,8 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Machines.Registry;
 using Crux.Node.Security;
-using Crux.Picket;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling;
 

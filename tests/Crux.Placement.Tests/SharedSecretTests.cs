@@ -1,9 +1,8 @@
+using Crux.Documents;
 using Crux.Intent.Lists;
 using Crux.Node.Security;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling;
-using Crux.Store.Manifests;
-using Crux.Store.Wire;
 using Google.Protobuf;
 
 namespace Crux.Placement.Tests;

@@ -1,4 +1,5 @@
 using Crux.Client;
+using Crux.Documents;
 using Crux.Node.Security;
 using Crux.Node.Tests.Systems;
 using Crux.Store.Manifests;
@@ -61,7 +62,7 @@ public sealed class SecretTests
         var (system, info) = (outsider.GetSystem<ManifestSystem>(), outsider.GetSystem<IGroupInfo>());
         async Task<Manifest> SetAsync(string app, int version, OpenSecret secret, bool isStored = false)
         {
-            var manifest = Manifest.Sign(flock.Key, SystemsFlock.FlockId, new() { App = app, Version = version, Secrets = { ["db"] = SecretCodec.ReferenceOf(secret) } });
+            var manifest = Manifest.Sign(flock.Key.Signer, SystemsFlock.FlockId, new() { App = app, Version = version, Secrets = { ["db"] = SecretCodec.ReferenceOf(secret) } });
             var revision = (await info.GetAsync(ManifestKeys.Current + app, Cancel))?.Revision ?? 0;
             Assert.True((await system.Store.CommitAsync(new() { Document = ByteString.CopyFrom(manifest.Raw.Span), BaseRevision = revision, Secrets = { isStored ? [] : new[] { secret }.OfType<OpenSecret>() } }, Cancel)).Succeeded);
             return manifest;

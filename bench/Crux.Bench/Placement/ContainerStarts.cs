@@ -1,7 +1,8 @@
 using System.Diagnostics;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
 using Crux.Node;
-using Crux.Picket;
-using Crux.Picket.Launching;
+using Crux.Picket.Hosting;
 using Crux.System.Tests.Lab;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -54,7 +55,7 @@ internal static class ContainerStarts
         }
         finally
         {
-            Launcher.KillAll(folder);
+            LauncherHost.KillAll(folder);
         }
     }
 }

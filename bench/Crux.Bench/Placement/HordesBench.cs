@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Hordes;
 using Crux.Intent.Lists;
 using Crux.Node.Security;
-using Crux.Node.Systems;
 using Crux.Placement;
 using Crux.Protos;
 using Crux.Scheduling;
@@ -158,6 +158,6 @@ internal sealed class HordesBench(PeeredFlocks flocks, CancellationToken cancell
             return done == Hordes ? null : $"Proctor has taken {done} services.";
         }, cancellationToken);
 
-        Write Signed(string name, string kind, IMessage body) => new() { Key = name, Value = ByteString.CopyFrom(SignedDocument.Sign(key, kind, "tests/lab", body.ToByteArray())) };
+        Write Signed(string name, string kind, IMessage body) => new() { Key = name, Value = ByteString.CopyFrom(SignedDocument.Sign(key.Signer, kind, "tests/lab", body.ToByteArray())) };
     }
 }

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using Crux.Client;
+using Crux.Documents;
 using Crux.Node.Security;
-using Crux.Store.Manifests;
 using Crux.System.Tests.Lab;
 using Google.Protobuf;
 using Microsoft.Extensions.Configuration;
@@ -39,7 +39,7 @@ internal static class ManifestWatchers
 
         for (var round = 0; round <= Changes; round++)
         {
-            var manifest = Manifest.Sign(key, "tests/lab", new() { App = "shop4", Version = round + 1, Values = { ["round"] = $"{round}" } });
+            var manifest = Manifest.Sign(key.Signer, "tests/lab", new() { App = "shop4", Version = round + 1, Values = { ["round"] = $"{round}" } });
             var sent = Stopwatch.GetTimestamp();
             revision = (await cluster.Manifests.CommitAsync(new() { Document = ByteString.CopyFrom(manifest.Raw.Span), BaseRevision = revision }, cancellationToken: cancellationToken)).Revision;
             while (watchers.Count < Count)

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using Crux.Backups.Repository;
 using Crux.Backups.Storage;
 using Crux.Node.Systems;
-using Crux.Placement;
+using Crux.Plumbing;
 using Grpc.Core;
 
 namespace Crux.Backups.Leader;

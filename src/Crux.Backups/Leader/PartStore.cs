@@ -1,4 +1,5 @@
 using Crux.Backups.Repository;
+using Crux.Contracts.Info;
 using Crux.Node.Systems;
 using Crux.Store;
 using Google.Protobuf;

@@ -1,11 +1,12 @@
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
 using Crux.Backups.Volumes;
+using Crux.Contracts.Info;
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
 using Crux.Node.Systems;
-using Crux.Picket;
 using Crux.Placement.Operations;
 using Crux.Scheduling.Volumes;
 using Crux.Store;

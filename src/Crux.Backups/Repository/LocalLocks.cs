@@ -1,6 +1,6 @@
 using System.Net;
 using System.Runtime.InteropServices;
-using Crux.Picket.Linux;
+using Crux.Linux;
 
 namespace Crux.Backups.Repository;
 

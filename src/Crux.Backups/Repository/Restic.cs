@@ -2,8 +2,8 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Text;
-using Crux.Picket.Linux;
-using Crux.Placement;
+using Crux.Linux;
+using Crux.Plumbing;
 
 namespace Crux.Backups.Repository;
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
+using Crux.Documents;
 using Crux.Node.Security;
-using Crux.Node.Systems;
 
 namespace Crux.Backups.Repository;
 

@@ -1,8 +1,8 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
-using Crux.Picket;
 using Crux.Scheduling.Volumes;
 
 namespace Crux.Backups.Rules;

@@ -1,4 +1,4 @@
-using Crux.Picket.Disks;
+using Crux.Launcher.Disks;
 
 namespace Crux.Backups.Rules;
 

@@ -1,19 +1,20 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using Crux.Contracts.Info;
+using Crux.Documents;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
 using Crux.Pastiche.S3.Keys;
 using Crux.Store;
-using Crux.Store.Manifests;
 
 namespace Crux.Backups.Sites;
 
 /// <summary>A number that changes whenever a key, a node or a caller gets access, or loses it.</summary>
 internal static class AccessDigest
 {
-    private static readonly string[] Prefixes = [HordeKeys.Prefix + "operators/", HordeKeys.Prefix + "peers/", KeyRing.Prefix];
+    private static readonly string[] Prefixes = [HordeKeys.Prefix + "operators/", HordeKeys.Prefix + "peers/", KeyFormat.KeysPrefix];
 
     private static readonly OrderKind[] Kinds = [OrderKind.Operators, OrderKind.Rules, OrderKind.Admission, OrderKind.Revoke, OrderKind.Deny];
 

@@ -1,3 +1,4 @@
+using Crux.Documents;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
 

@@ -16,7 +16,7 @@ public static class RemovedAccess
     private static readonly (string Lock, string[] Prefixes)[] Kinds =
     [
         (HordeKeys.Lock, [Operators, Peers, HordeKeys.Contacts]),
-        (S3DeskService.LockKey, [KeyRing.Prefix]),
+        (KeyFormat.LockKey, [KeyFormat.KeysPrefix]),
     ];
 
     /// <summary>
@@ -52,7 +52,7 @@ public static class RemovedAccess
     private static string? NameOf(Item item) =>
         item.Key.StartsWith(Operators, StringComparison.Ordinal) ? $"the operator {item.Key[Operators.Length..]}"
         : item.Key.StartsWith(Peers, StringComparison.Ordinal) ? $"the peer {item.Key[Peers.Length..]}"
-        : item.Key.StartsWith(KeyRing.Prefix, StringComparison.Ordinal) && KeyFormat.TryRead(item.Value.Memory, out _, out var key)
+        : item.Key.StartsWith(KeyFormat.KeysPrefix, StringComparison.Ordinal) && KeyFormat.TryRead(item.Value.Memory, out _, out var key)
             ? $"the S3 key {key.Name}"
         : null;
 }

@@ -1,8 +1,8 @@
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
-using Crux.Store;
 using Crux.Store.Recovery;
 using Crux.Store.Wire;
 using Google.Protobuf;

@@ -1,12 +1,12 @@
 using Crux.Backups.Repository;
+using Crux.Contracts.Files;
+using Crux.Contracts.Instances;
 using Crux.Intent.Lists;
-using Crux.Node.Security;
+using Crux.Linux;
 using Crux.Node.Systems;
-using Crux.Pastiche;
-using Crux.Picket.Containers;
-using Crux.Picket.Linux;
-using Crux.Placement;
+using Crux.Pastiche.Hosting;
 using Crux.Placement.Proctor;
+using Crux.Plumbing;
 using Crux.Protos;
 using Crux.Scheduling.Holds;
 using Crux.Store;
@@ -144,7 +144,7 @@ internal sealed class SiteWriter(NodeContext node, Restic restic, Action<JobNews
     private async Task<ILookup<Checksum, string>> ListStandaloneAsync(CancellationToken cancellationToken)
     {
         var listed = (await _pastiche.ListAsync([], cancellationToken)).Files.Where(file => file.Marks != 0).Select(file => file.Checksum);
-        return listed.Union(_pastiche.Parts.Table.ListMarked()).ToLookup(PasticheFault.Parse, sum => $"'crux files put' with {sum}");
+        return listed.Union(_pastiche.ListMarked()).ToLookup(Checksum.Parse, sum => $"'crux files put' with {sum}");
     }
 
     private async Task<Backup> ReadInfoAsync(CancellationToken cancellationToken)

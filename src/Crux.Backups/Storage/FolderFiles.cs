@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
-using Crux.Node.Security;
-using Crux.Picket.Linux;
+using Crux.Linux;
+using Crux.Plumbing;
 
 namespace Crux.Backups.Storage;
 

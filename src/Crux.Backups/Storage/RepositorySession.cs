@@ -1,5 +1,5 @@
 using Crux.Backups.Repository;
-using Crux.Placement;
+using Crux.Plumbing;
 
 namespace Crux.Backups.Storage;
 

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Crux.Placement;
+using Crux.Plumbing;
 using Google.Protobuf;
 using Grpc.Core;
 

@@ -1,6 +1,6 @@
 using Crux.Backups.Repository;
-using Crux.Picket;
-using Crux.Placement;
+using Crux.Contracts.Instances;
+using Crux.Plumbing;
 
 namespace Crux.Backups.Volumes;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using Crux.Backups.Repository;
-using Crux.Picket;
+using Crux.Contracts.Instances;
 using Crux.Picket.Volumes;
-using Crux.Placement;
+using Crux.Plumbing;
 
 namespace Crux.Backups.Volumes;
 

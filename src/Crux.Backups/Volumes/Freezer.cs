@@ -1,5 +1,5 @@
-using Crux.Picket;
-using Crux.Picket.Launching;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
 using Crux.Picket.Volumes;
 
 namespace Crux.Backups.Volumes;

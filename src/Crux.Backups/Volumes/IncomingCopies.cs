@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
+using Crux.Contracts.Instances;
 using Crux.Node.Systems;
-using Crux.Picket;
+using Crux.Picket.Hosting;
 using Crux.Picket.Volumes;
 
 namespace Crux.Backups.Volumes;

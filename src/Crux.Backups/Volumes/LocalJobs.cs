@@ -1,12 +1,14 @@
 using System.Collections.Concurrent;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
+using Crux.Contracts.Instances;
 using Crux.Khan.Model;
+using Crux.Launcher.Disks;
+using Crux.Launcher.Launching;
+using Crux.Linux;
 using Crux.Node.Systems;
 using Crux.Picket;
-using Crux.Picket.Disks;
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
+using Crux.Picket.Hosting;
 using Crux.Picket.Volumes;
 using Crux.Placement.Dean;
 using Crux.Placement.Operations;

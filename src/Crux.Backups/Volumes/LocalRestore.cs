@@ -1,6 +1,6 @@
 using Crux.Backups.Rules;
-using Crux.Picket;
-using Crux.Picket.Launching;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
 
 namespace Crux.Backups.Volumes;
 

@@ -1,5 +1,5 @@
 using Crux.Backups.Repository;
-using Crux.Picket;
+using Crux.Contracts.Instances;
 
 namespace Crux.Backups.Volumes;
 

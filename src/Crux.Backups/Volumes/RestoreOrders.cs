@@ -1,7 +1,8 @@
 using Crux.Backups.Repository;
+using Crux.Contracts.Instances;
+using Crux.Documents;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
-using Crux.Picket;
 using Crux.Placement;
 using Crux.Placement.Commands;
 using Crux.Store;

@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
 using Crux.Backups.Repository;
+using Crux.Contracts.Instances;
 using Crux.Khan.Model;
-using Crux.Picket;
+using Crux.Picket.Hosting;
 using Crux.Picket.Volumes;
 using Google.Protobuf;
 

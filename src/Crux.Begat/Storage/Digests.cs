@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Security.Cryptography;
-using Crux.Pastiche.Archives;
+using Crux.Plumbing.Archives;
 
 namespace Crux.Begat.Storage;
 

@@ -1,4 +1,4 @@
-using Crux.Pastiche.Archives;
+using Crux.Plumbing.Archives;
 using Microsoft.Extensions.FileSystemGlobbing.Abstractions;
 
 namespace Crux.Begat.Storage;

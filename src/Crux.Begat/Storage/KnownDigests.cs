@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Crux.Linux;
 
 namespace Crux.Begat.Storage;
 

@@ -1,4 +1,4 @@
-using Crux.Pastiche.Archives;
+using Crux.Plumbing.Archives;
 
 namespace Crux.Begat.Storage;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Crux.Begat.Rules;
+using Crux.Linux;
 using Microsoft.Extensions.FileSystemGlobbing;
 
 namespace Crux.Begat.Storage;

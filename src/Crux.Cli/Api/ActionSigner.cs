@@ -1,7 +1,7 @@
+using Crux.Documents;
 using Crux.Hordes;
 using Crux.Hordes.Actions;
 using Crux.Machines.Flock.Authority;
-using Crux.Node.Systems;
 using Crux.Services.Operator;
 using Google.Protobuf;
 using Grpc.Core;
@@ -84,7 +84,7 @@ internal sealed class ActionSigner(ApiTarget target, string what) : Interceptor
                 Horde = headers.GetValue(HordeNames.Header) ?? "",
                 What = what + StepOf(typeof(TRequest)),
             };
-            headers.Add(ActionFormat.Header, SignedDocument.Sign(key, ActionFormat.Kind, target.FlockId, action.ToByteArray()));
+            headers.Add(ActionFormat.Header, SignedDocument.Sign(key.Signer, ActionFormat.Kind, target.FlockId, action.ToByteArray()));
         }
 
         return new(context.Method, context.Host, context.Options.WithHeaders(headers));

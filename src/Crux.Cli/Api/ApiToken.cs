@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Crux.Node.Security;
+using Crux.Plumbing;
 
 namespace Crux.Cli.Api;
 

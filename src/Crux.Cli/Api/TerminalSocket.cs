@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Crux.Cli.Json;
 using Crux.Cli.Placement;
-using Crux.Picket;
+using Crux.Contracts.Instances;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 

@@ -1,7 +1,7 @@
 using Crux.Backups;
 using Crux.Cli.Files;
+using Crux.Documents;
 using Crux.Node.Security;
-using Crux.Node.Systems;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -64,7 +64,7 @@ internal sealed class BackupClient(CommandRun run, NodeConnection node, Cancella
     }
 
     public async Task<ByteString> SignAsync(OperatorKey key, string kind, IMessage body) =>
-        ByteString.CopyFrom(SignedDocument.Sign(key, kind, await GetFlockIdAsync(), body.ToByteArray()));
+        ByteString.CopyFrom(SignedDocument.Sign(key.Signer, kind, await GetFlockIdAsync(), body.ToByteArray()));
 
     public async Task<JobNews> RestoreAsync(OperatorKey key, RestoreOrder order, string label = "")
     {

@@ -2,7 +2,7 @@ using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Backups.Rules;
 using Crux.Cli.Text;
-using Crux.Picket.Disks;
+using Crux.Launcher.Disks;
 using Grpc.Core;
 
 namespace Crux.Cli.Backups;

@@ -11,6 +11,7 @@ using Crux.Node.Security;
 using Crux.Pastiche;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Keys;
+using Crux.Plumbing;
 using Crux.Store.Recovery;
 using Grpc.Core;
 

@@ -3,7 +3,7 @@ using Crux.Backups;
 using Crux.Backups.Repository;
 using Crux.Cli.Manifests;
 using Crux.Cli.Text;
-using Crux.Picket;
+using Crux.Contracts.Instances;
 using Google.Protobuf;
 using Grpc.Core;
 using Command = System.CommandLine.Command;

@@ -1,6 +1,6 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Globalization;
+using Crux.Plumbing;
 
 namespace Crux.Cli.Begat;
 
@@ -31,13 +31,10 @@ internal sealed record Checkout(string Folder, string Commit, long UnixSeconds)
     /// <summary>What git printed; null if it failed.</summary>
     private static async Task<string?> RunGitAsync(string folder, string[] arguments, CancellationToken cancellationToken)
     {
-        var start = new ProcessStartInfo("git", ["-C", folder, .. arguments]) { RedirectStandardOutput = true, RedirectStandardError = true };
         try
         {
-            using var git = Process.Start(start)!;
-            var texts = await Task.WhenAll(git.StandardOutput.ReadToEndAsync(cancellationToken), git.StandardError.ReadToEndAsync(cancellationToken));
-            await git.WaitForExitAsync(cancellationToken);
-            return git.ExitCode == 0 ? texts[0] : null;
+            var git = await ChildProcess.RunAsync(new("git", ["-C", folder, .. arguments]), cancellationToken);
+            return git.ExitCode == 0 ? git.Output : null;
         }
         catch (Win32Exception)
         {

@@ -3,8 +3,9 @@ using Crux.Begat;
 using Crux.Begat.Storage;
 using Crux.Cli.Files;
 using Crux.Cli.Info;
+using Crux.Contracts.Files;
+using Crux.Documents;
 using Crux.Node.Security;
-using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Store.Wire;
 using Google.Protobuf;
@@ -77,7 +78,7 @@ internal sealed class FlockCache(CommandRun run, GlobalOptions options, NodeConn
             }
             var write = new Write { Key = Prefix + key };
             lock (_gate)
-                write.Value = ByteString.CopyFrom(SignedDocument.Sign(_key, Kind, FlockId, Encoding.ASCII.GetBytes(string.Join(' ', [key, .. digests]))));
+                write.Value = ByteString.CopyFrom(SignedDocument.Sign(_key.Signer, Kind, FlockId, Encoding.ASCII.GetBytes(string.Join(' ', [key, .. digests]))));
             await _info.CommitAsync(new CommitRequest { Writes = { write } }, MusterLookup.Within(node, cancellationToken));
         }
     }

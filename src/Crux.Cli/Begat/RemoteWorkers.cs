@@ -98,7 +98,7 @@ internal sealed class RemoteWorkers(CommandRun run, PlacementClient client, stri
         }
 
         // Blocks while the reply is written to disk, so that a large one is not held in memory.
-        void Receive(Picket.ExecOutput part)
+        void Receive(Contracts.Instances.ExecOutput part)
         {
             reason = part.HasError ? part.Error.ToStringUtf8() : reason;
             replies.WriteAsync(part.Output.Memory, _ending.Token).AsTask().GetAwaiter().GetResult();

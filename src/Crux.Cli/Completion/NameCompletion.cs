@@ -105,7 +105,7 @@ internal sealed class NameCompletion(RootCommand root, Terminal terminal, Global
 
     private static async Task<IEnumerable<string>> VolumesAsync(PlacementClient client, CancellationToken cancellationToken)
     {
-        var state = await client.GetStateAsync(new StateRequest { IncludeVolumes = true, OnlySummary = true, Service = "-" }, cancellationToken);
+        var state = await client.GetStateAsync(new StateRequest { IncludeVolumes = true, OnlySummary = true }, cancellationToken);
         return state.Volumes.Select(volume => volume.Id);
     }
 }

@@ -80,7 +80,7 @@ internal static class ProjectCommands
 
             // New secrets start an update. Proctor must have seen it, or --wait would follow one that is about to be superseded.
             if (state.Stored.Applied is not null)
-                await Waiting.DemandTakenAsync(client, stored, new StateRequest { OnlySummary = true, Service = "-" }, cancellationToken);
+                await Waiting.DemandTakenAsync(client, stored, new StateRequest { OnlySummary = true }, cancellationToken);
             if (!run.IsJson)
                 run.Terminal.Out.WriteLine($"Set {PlacementText.Count(pending.Count, "secret")}.");
         }

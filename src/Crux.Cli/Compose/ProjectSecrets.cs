@@ -3,10 +3,9 @@ using System.Text;
 using Crux.Cli.Manifests;
 using Crux.Cli.Placement;
 using Crux.Compose;
+using Crux.Documents;
 using Crux.Khan;
-using Crux.Node.Security;
 using Crux.Store.Secrets;
-using Crux.Store.Wire;
 
 namespace Crux.Cli.Compose;
 
@@ -69,7 +68,7 @@ internal sealed class ProjectSecrets(PlacementClient client, GlobalOptions optio
     public async Task<long> StoreAsync(IReadOnlyList<ServiceSecret> secrets, CancellationToken cancellationToken)
     {
         var root = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply.OperatorKey;
-        if (!OperatorKey.IsPublicKey(root.Span))
+        if (!P256Keys.IsPublicKey(root.Span))
             throw new Failure(ExitCode.Refused, "The node shows no root key. Ask another node.");
         foreach (var batch in secrets.GroupBy(secret => secret.Api).SelectMany(own => own.Chunk(MaxInChange)))
         {

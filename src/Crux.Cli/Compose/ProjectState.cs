@@ -1,7 +1,7 @@
 using Crux.Cli.Placement;
 using Crux.Compose;
+using Crux.Contracts.Instances;
 using Crux.Khan;
-using Crux.Picket;
 using Crux.Scheduling;
 
 namespace Crux.Cli.Compose;
@@ -13,7 +13,7 @@ internal sealed record ProjectState(StoredData Stored, IReadOnlyList<string> Vol
     public static async Task<ProjectState> ReadAsync(PlacementClient client, string name, CancellationToken cancellationToken)
     {
         var applied = await client.GetListsAsync(name, cancellationToken) is [var list] ? KhanList.Read(list.Source) : null;
-        var state = await client.GetStateAsync(new StateRequest { IncludeVolumes = true, OnlySummary = true, Service = "-" }, cancellationToken);
+        var state = await client.GetStateAsync(new StateRequest { IncludeVolumes = true, OnlySummary = true }, cancellationToken);
         var all = state.Volumes.Select(it => (Id: VolumeId.TryParse(it.Id, out var id) ? id : default, it.Mount)).ToList();
         var volumes = all.Where(it => it.Mount.Length == 0).Select(it => it.Id).ToList();
         var mounts = all.Where(it => it.Mount.Length > 0).Select(it => (it.Id.Service, it.Mount));

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Crux.Node.Security;
+using Crux.Plumbing;
 
 namespace Crux.Cli.Contexts;
 

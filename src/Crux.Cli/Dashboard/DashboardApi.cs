@@ -96,7 +96,7 @@ internal sealed class DashboardApi(CommandRun run, NodeConnection node, ApiTarge
 
     private async Task<VolumesJson> ReadVolumesAsync(string service, CancellationToken cancellationToken)
     {
-        var state = await _placement.GetStateAsync(new() { IncludeVolumes = true, OnlySummary = true, Service = "-" }, cancellationToken);
+        var state = await _placement.GetStateAsync(new() { IncludeVolumes = true, OnlySummary = true }, cancellationToken);
         var own = state.Volumes.Where(it => service.Length == 0 || it.Id.StartsWith($"{service}.", StringComparison.Ordinal));
         return state.Unavailable.Length == 0 ? new([.. own.Select(VolumesJson.Volume.Of)]) : throw new Failure(ExitCode.Refused, state.Unavailable);
     }

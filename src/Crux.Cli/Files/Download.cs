@@ -1,3 +1,4 @@
+using Crux.Contracts.Files;
 using Crux.Pastiche;
 using Crux.Pastiche.Cache;
 using Grpc.Core;

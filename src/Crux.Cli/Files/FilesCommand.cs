@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Crux.Cli.Text;
+using Crux.Contracts.Files;
 using Crux.Pastiche;
 
 namespace Crux.Cli.Files;

@@ -1,6 +1,6 @@
+using Crux.Documents;
 using Crux.Intent.Hordes;
 using Crux.Intent.Muster;
-using Crux.Node.Systems;
 using Crux.Placement.Muster;
 using Grpc.Core;
 

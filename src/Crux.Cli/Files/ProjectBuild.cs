@@ -1,5 +1,5 @@
 using System.ComponentModel;
-using System.Diagnostics;
+using Crux.Plumbing;
 
 namespace Crux.Cli.Files;
 
@@ -29,31 +29,20 @@ internal sealed class ProjectBuild : IDisposable
 
     public void Dispose() => Directory.Delete(Folder, recursive: true);
 
-    private static Process Start(ProcessStartInfo info)
+    private async Task RunAsync(string project, Terminal terminal, CancellationToken cancellationToken)
     {
+        // A build server would keep the pipe open.
+        string[] arguments = ["publish", Path.GetFullPath(project), "-o", Folder, "-v", "quiet", "--nologo", "--disable-build-servers"];
+        ChildResult dotnet;
         try
         {
-            return Process.Start(info)!;
+            dotnet = await ChildProcess.RunAsync(new("dotnet", arguments), cancellationToken);
         }
         catch (Win32Exception)
         {
             throw new Failure(ExitCode.Refused, "Building a project needs the .NET SDK on PATH. Install it, or name the output of 'dotnet publish'.");
         }
-    }
-
-    private async Task RunAsync(string project, Terminal terminal, CancellationToken cancellationToken)
-    {
-        // A build server would keep the pipe open.
-        using var dotnet = Start(new("dotnet", ["publish", Path.GetFullPath(project), "-o", Folder, "-v", "quiet", "--nologo", "--disable-build-servers"]) { RedirectStandardOutput = true });
-        try
-        {
-            terminal.Error.Write(await dotnet.StandardOutput.ReadToEndAsync(cancellationToken));
-            await dotnet.WaitForExitAsync(cancellationToken);
-        }
-        finally
-        {
-            dotnet.Kill(entireProcessTree: true);
-        }
+        terminal.Error.Write(dotnet.Output + dotnet.Errors);
         if (dotnet.ExitCode != 0)
             throw new Failure(ExitCode.No,
                 $"{project} does not build; the errors are above. Nothing was published. Correct them, and publish again.");

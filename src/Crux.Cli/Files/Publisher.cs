@@ -1,13 +1,13 @@
 using Crux.Cli.Images;
 using Crux.Cli.Text;
+using Crux.Documents;
 using Crux.Intent.Muster;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
-using Crux.Node.Systems;
 using Crux.Pastiche;
-using Crux.Pastiche.Archives;
 using Crux.Placement.Muster;
 using Crux.Placement.Muster.Programs;
+using Crux.Plumbing.Archives;
 using Google.Protobuf;
 
 namespace Crux.Cli.Files;
@@ -69,7 +69,7 @@ internal static class Publisher
     public static async Task<PublishReply> SignAsync(NodeConnection node, OperatorKey key, MusterRecord record, CancellationToken cancellationToken)
     {
         var flock = (await node.GetAuthorityAsync(cancellationToken)).Reply;
-        var document = SignedDocument.Sign(key, MusterRules.Kind, $"{flock.Bloc}/{flock.Flock}", record.ToByteArray());
+        var document = SignedDocument.Sign(key.Signer, MusterRules.Kind, $"{flock.Bloc}/{flock.Flock}", record.ToByteArray());
         return await new MusterDesk.MusterDeskClient(node.Invoker).PublishAsync(
             new PublishRequest { Document = ByteString.CopyFrom(document) }, MusterLookup.Within(node, cancellationToken));
     }

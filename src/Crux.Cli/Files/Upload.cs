@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Crux.Cli.Text;
+using Crux.Contracts.Files;
 using Crux.Pastiche;
 using Google.Protobuf;
 using Grpc.Core;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Amazon.S3;
 using Crux.Cli.Manifests;
+using Crux.Contracts.Files;
 using Crux.Pastiche;
 
 namespace Crux.Cli.Files;

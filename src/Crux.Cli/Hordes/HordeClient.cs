@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Crux.Cli.Files;
+using Crux.Documents;
 using Crux.Hordes;
 using Crux.Intent.Hordes;
-using Crux.Node.Systems;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -63,7 +63,7 @@ internal sealed class HordeClient(CommandRun run, NodeConnection node, string? k
         Check(record).BaseRevision = Book.Find(record)?.Entry.Revision ?? 0;
         using var key = OperatorOrders.Read(keyPath!);
         var flock = (await node.GetAuthorityAsync(cancellationToken)).Reply;
-        var document = SignedDocument.Sign(key, HordeFormat.Kind, $"{flock.Bloc}/{flock.Flock}", record.ToByteArray());
+        var document = SignedDocument.Sign(key.Signer, HordeFormat.Kind, $"{flock.Bloc}/{flock.Flock}", record.ToByteArray());
         return await Calls.ChangeAsync(new() { Document = ByteString.CopyFrom(document), Invitation = invitation }, Options);
     }
 

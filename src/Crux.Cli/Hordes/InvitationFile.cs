@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Crux.Hordes;
-using Crux.Node.Security;
+using Crux.Plumbing;
 using Google.Protobuf;
 
 namespace Crux.Cli.Hordes;

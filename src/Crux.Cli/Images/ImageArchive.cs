@@ -1,6 +1,6 @@
 using System.Formats.Tar;
 using System.Text.RegularExpressions;
-using Crux.Picket.Containers;
+using Crux.Launcher.Containers;
 
 namespace Crux.Cli.Images;
 

@@ -1,4 +1,4 @@
-using Crux.Picket.Containers;
+using Crux.Launcher.Containers;
 
 namespace Crux.Cli.Images;
 

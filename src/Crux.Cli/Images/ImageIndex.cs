@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Crux.Pastiche;
-using Crux.Picket.Containers;
+using Crux.Contracts.Files;
+using Crux.Launcher.Containers;
 
 namespace Crux.Cli.Images;
 

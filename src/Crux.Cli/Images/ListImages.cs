@@ -1,13 +1,13 @@
 using System.Collections.Concurrent;
 using Crux.Cli.Files;
 using Crux.Cli.Placement;
+using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Khan;
 using Crux.Khan.Model;
 using Crux.Machines.Flock.Authority;
-using Crux.Node.Systems;
 using Crux.Placement;
 
 namespace Crux.Cli.Images;

@@ -1,10 +1,11 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Crux.Cli.Files;
+using Crux.Contracts.Files;
 using Crux.Intent.Lists;
 using Crux.Intent.Muster;
+using Crux.Launcher.Containers;
 using Crux.Pastiche;
-using Crux.Picket.Containers;
 
 namespace Crux.Cli.Images;
 

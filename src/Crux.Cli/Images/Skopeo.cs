@@ -1,8 +1,8 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Crux.Cli.Files;
-using Crux.Picket.Containers;
+using Crux.Launcher.Containers;
+using Crux.Plumbing;
 
 namespace Crux.Cli.Images;
 
@@ -33,11 +33,11 @@ internal sealed partial class Skopeo(string reference, string? arch, ProgressLin
     public Task CopyAsync(DirectoryInfo folder, CancellationToken cancellationToken) =>
         RunAsync(["copy", "--quiet", "--retry-times=2", .. Tls("--src-tls-verify"), Scheme + _name, $"dir:{folder.FullName}"], () => folder.GetFiles().Sum(file => file.Exists ? file.Length : 0), cancellationToken);
 
-    private static Process Start(string[] arguments)
+    private static async Task<ChildResult> StartAsync(string[] arguments, CancellationToken cancellationToken)
     {
         try
         {
-            return Process.Start(new ProcessStartInfo("skopeo", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+            return await ChildProcess.RunAsync(new("skopeo", arguments), cancellationToken);
         }
         catch (Win32Exception)
         {
@@ -50,25 +50,19 @@ internal sealed partial class Skopeo(string reference, string? arch, ProgressLin
 
     private async Task<byte[]> RunAsync(string[] arguments, Func<long> doneBytes, CancellationToken cancellationToken)
     {
-        using var process = Start(arch is null ? arguments : [$"--override-arch={(ImageConfig.ArchOf("amd64") == arch ? "amd64" : arch)}", .. arguments]);
-        using var output = new MemoryStream();
-        try
-        {
-            var errors = process.StandardError.ReadToEndAsync(cancellationToken);
-            var ended = Task.WhenAll(errors, process.StandardOutput.BaseStream.CopyToAsync(output, cancellationToken), process.WaitForExitAsync(cancellationToken));
-            while (await Task.WhenAny(ended, Task.Delay(ProgressPeriod, CancellationToken.None)) != ended)
-                progress.Show("Pulling", doneBytes(), 0, $" of {_name}");
-            await ended;
-            var text = (await errors).Trim();
-            return process.ExitCode == 0 ? output.ToArray() : throw new InvalidDataException(
-                text.Contains("manifest unknown", StringComparison.Ordinal) || text.Contains("name unknown", StringComparison.Ordinal)
-                    ? $"The registry has no image with this name and {(_name.Contains('@', StringComparison.Ordinal) ? "digest" : "tag")}."
-                    : $"skopeo says: {(Message.Match(text) is { Success: true } match ? match.Groups[1].Value.Replace("\\\"", "'", StringComparison.Ordinal) : text)}");
-        }
-        finally
-        {
-            process.Kill();
-            await process.WaitForExitAsync(CancellationToken.None);
-        }
+        string[] choice = arch is null ? [] : [$"--override-arch={(ImageConfig.ArchOf("amd64") == arch ? "amd64" : arch)}"];
+        var running = StartAsync([.. choice, .. arguments], cancellationToken);
+        while (await Task.WhenAny(running, Task.Delay(ProgressPeriod, CancellationToken.None)) != running)
+            progress.Show("Pulling", doneBytes(), 0, $" of {_name}");
+        var skopeo = await running;
+        return skopeo.ExitCode == 0 ? skopeo.OutputBytes : throw new InvalidDataException(Explain(skopeo.Errors.Trim()));
+    }
+
+    private string Explain(string errors)
+    {
+        if (errors.Contains("manifest unknown", StringComparison.Ordinal) || errors.Contains("name unknown", StringComparison.Ordinal))
+            return $"The registry has no image with this name and {(_name.Contains('@', StringComparison.Ordinal) ? "digest" : "tag")}.";
+        var match = Message.Match(errors);
+        return $"skopeo says: {(match.Success ? match.Groups[1].Value.Replace("\\\"", "'", StringComparison.Ordinal) : errors)}";
     }
 }

@@ -1,16 +1,16 @@
 using System.CommandLine;
-using Command = System.CommandLine.Command;
 using Crux.Backups.Rules;
 using Crux.Cli.Files;
 using Crux.Cli.Manifests;
 using Crux.Cli.Text;
-using Crux.Intent.Snapshots;
 using Crux.Node.Security;
+using Crux.Plumbing;
 using Crux.Store;
 using Crux.Store.Recovery;
 using Crux.Store.Wire;
 using Google.Protobuf;
 using Grpc.Core;
+using Command = System.CommandLine.Command;
 
 namespace Crux.Cli.Info;
 
@@ -63,7 +63,7 @@ internal static class InfoBackupCommands
         var present = await info.GetStatusAsync(new() { Local = true }, MusterLookup.Within(node, cancellationToken));
         var locked = await TryUnlockAsync(node, root, backup, cancellationToken);
         var order = RestoreOrders.Sign(root, flock.Lineage, backup, present, DateTimeOffset.UtcNow);
-        BackupContents.AddHold(backup, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        BackupItems.AddHold(backup, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         await UploadAsync(run, info, backup, order, cancellationToken);
         await InfoKeeperCommands.WaitAsync(run, node, status => !status.Changing, cancellationToken);
         return locked;
@@ -129,7 +129,7 @@ internal static class InfoBackupCommands
         var limited = new RestoredAccess(root, OperatorOrders.RosterOf(flock)).Limit(restored, known.Items, known.Revision);
         var isUnclaimed = ClaimRules.Withdraw(restored, known.IsWhole ? known.Items : null, Words.Hex(flock.Lineage));
         if (holds)
-            BackupContents.AddHold(restored, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+            BackupItems.AddHold(restored, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         else
         {
             await RestoreReview.ConfirmAsync(run, node, backup, cancellationToken);

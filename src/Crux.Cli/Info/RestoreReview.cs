@@ -16,7 +16,7 @@ internal static class RestoreReview
     /// <exception cref="Failure">The operator declines.</exception>
     public static async Task ConfirmAsync(CommandRun run, NodeConnection node, Backup backup, CancellationToken cancellationToken)
     {
-        var effects = ListEffects(new BackupContents(backup), await ReadStateAsync(run, node, cancellationToken)).ToList();
+        var effects = ListEffects(BackupItems.Read(backup), await ReadStateAsync(run, node, cancellationToken)).ToList();
         if (effects.Count == 0)
             return;
         effects.Add("Without --no-hold, nothing changes until you have seen the difference in 'crux hold'.");

@@ -1,9 +1,9 @@
 using Crux.Backups.Sites;
 using Crux.Cli.Manifests;
+using Crux.Documents;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
-using Crux.Store.Manifests;
 using Crux.Store.Wire;
 using Google.Protobuf;
 
@@ -61,7 +61,7 @@ internal sealed class RestoredAccess(OperatorKey root, OperatorRoster operators)
             if (manifest.FindProblem(item.Key[ManifestKeys.Current.Length..], backup.FlockId, roles) is not null)
                 continue;
 
-            item.Value = ByteString.CopyFrom(Manifest.Sign(root, backup.FlockId, body).Raw.Span);
+            item.Value = ByteString.CopyFrom(Manifest.Sign(root.Signer, backup.FlockId, body).Raw.Span);
             changed.Add($"who may read the secrets of {manifest.App}");
         }
         return changed;

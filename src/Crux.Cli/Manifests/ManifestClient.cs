@@ -2,9 +2,9 @@ using System.Security.Cryptography;
 using Crux.Cli.Files;
 using Crux.Cli.Info;
 using Crux.Cli.Placement;
+using Crux.Documents;
 using Crux.Intent.Hordes;
 using Crux.Scheduling;
-using Crux.Store.Manifests;
 using Crux.Store.Wire;
 using Google.Protobuf;
 using Grpc.Core;
@@ -76,7 +76,7 @@ internal sealed class ManifestClient(CommandRun run, NodeConnection node, string
             (body.App, body.Version, body.ChangedUnixMs) = (node.Qualify(app), (last?.Version ?? 0) + 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
             if (ManifestRules.FindProblem(body) is { } problem)
                 throw new Failure(ExitCode.Refused, $"Nothing was changed: {problem}.");
-            var next = Manifest.Sign(key, flockId, body);
+            var next = Manifest.Sign(key.Signer, flockId, body);
             var changes = ManifestDiff.Between(current, next);
             var guard = new StopGuard(run, node);
             // A secret can't change where a service runs.

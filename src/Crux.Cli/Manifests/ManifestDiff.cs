@@ -1,6 +1,6 @@
 using Crux.Cli.Info;
 using Crux.Cli.Text;
-using Crux.Store.Manifests;
+using Crux.Documents;
 using Google.Protobuf;
 
 namespace Crux.Cli.Manifests;

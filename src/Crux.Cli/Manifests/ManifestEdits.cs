@@ -1,6 +1,5 @@
 using Crux.Cli.Manifests.Formats;
-using Crux.Store.Manifests;
-using Crux.Store.Wire;
+using Crux.Documents;
 
 namespace Crux.Cli.Manifests;
 

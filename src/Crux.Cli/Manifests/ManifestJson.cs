@@ -1,5 +1,5 @@
 using Crux.Cli.Text;
-using Crux.Store.Manifests;
+using Crux.Documents;
 
 namespace Crux.Cli.Manifests;
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 using Crux.Cli.Info;
 using Crux.Cli.Manifests.Formats;
 using Crux.Cli.Text;
-using Crux.Store.Manifests;
+using Crux.Documents;
 
 namespace Crux.Cli.Manifests;
 

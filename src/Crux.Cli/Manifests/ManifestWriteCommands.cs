@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Crux.Cli.Info;
 using Crux.Cli.Manifests.Formats;
-using Crux.Store.Manifests;
+using Crux.Documents;
 
 namespace Crux.Cli.Manifests;
 

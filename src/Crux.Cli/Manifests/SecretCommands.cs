@@ -2,8 +2,8 @@ using System.CommandLine;
 using Crux.Cli.Files;
 using Crux.Cli.Hordes;
 using Crux.Cli.Info;
+using Crux.Documents;
 using Crux.Node.Security;
-using Crux.Store.Manifests;
 using Crux.Store.Secrets;
 using Crux.Store.Wire;
 using Google.Protobuf;
@@ -139,7 +139,7 @@ internal static class SecretCommands
     private static async Task<int> SetAsync(ManifestClient client, string key, string text)
     {
         var root = (await client.Node.GetAuthorityAsync(client.Call.CancellationToken)).Reply.OperatorKey;
-        var secret = OperatorKey.IsPublicKey(root.Span) ? SecretCodec.Seal(client.Node.Qualify(client.App), text, root.Span) : throw new Failure(ExitCode.Refused, "The node shows no root key. Ask another node.");
+        var secret = P256Keys.IsPublicKey(root.Span) ? SecretCodec.Seal(client.Node.Qualify(client.App), text, root.Span) : throw new Failure(ExitCode.Refused, "The node shows no root key. Ask another node.");
         var wasPlain = false;
         var code = await client.ChangeAsync(
             body =>

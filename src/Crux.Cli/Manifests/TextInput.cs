@@ -30,28 +30,23 @@ internal static class TextInput
         var bytes = new byte[maxBytes + 1];
         // A read from a pipe ignores the token.
         var length = await stream.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, cancellationToken).AsTask().WaitAsync(cancellationToken);
-        return length <= maxBytes ? Decode(bytes.AsSpan(0, length), name) : throw new Failure(ExitCode.Refused,
+        return length <= maxBytes ? Decode(bytes[..length], name) : throw new Failure(ExitCode.Refused,
             $"{name} is larger than the limit of {Words.Bytes((ulong)maxBytes)}. Check that it is the right file, or split it.");
     }
 
-    /// <summary>Decodes UTF-8 or UTF-16, with or without a byte order mark.</summary>
-    public static string Decode(ReadOnlySpan<byte> bytes, string name)
+    /// <summary>Decodes UTF-8, or what a byte order mark names.</summary>
+    public static string Decode(byte[] bytes, string name)
     {
-        Encoding encoding = bytes switch
-        {
-            [0xFF, 0xFE, ..] or [not 0, 0, not 0, 0, ..] => new UnicodeEncoding(bigEndian: false, byteOrderMark: false, throwOnInvalidBytes: true),
-            [0xFE, 0xFF, ..] or [0, not 0, 0, not 0, ..] => new UnicodeEncoding(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true),
-            _ => new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true),
-        };
-        Failure NotText(int breaks) => new(ExitCode.Refused, $"{name} is not UTF-8 or UTF-16 text at line {breaks + 1}. Save it as UTF-8, or encode binary data in base64.");
+        var notText = new Failure(ExitCode.Refused, $"{name} is not UTF-8 text. Save it as UTF-8, or encode binary data in base64.");
+        using var reader = new StreamReader(new MemoryStream(bytes), new UTF8Encoding(false, throwOnInvalidBytes: true));
         try
         {
-            var text = encoding.GetString(bytes).TrimStart('\uFEFF');
-            return text.IndexOf('\0', StringComparison.Ordinal) is >= 0 and var at ? throw NotText(text.AsSpan(0, at).Count('\n')) : text;
+            var text = reader.ReadToEnd();
+            return text.Contains('\0', StringComparison.Ordinal) ? throw notText : text;
         }
-        catch (DecoderFallbackException problem)
+        catch (DecoderFallbackException)
         {
-            throw NotText(bytes[..Math.Clamp(problem.Index, 0, bytes.Length)].Count((byte)'\n'));
+            throw notText;
         }
     }
 

@@ -8,7 +8,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Crux.Cli.Files;
 using Crux.Cli.Text;
-using Crux.Node.Security;
+using Crux.Plumbing;
 using Grpc.Core;
 
 namespace Crux.Cli.Monitoring;

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
 using Crux.Cli.Text;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Disks;
 using Crux.Monitoring;
-using Crux.Picket;
-using Crux.Picket.Disks;
 using Grpc.Core;
 
 namespace Crux.Cli.Monitoring;

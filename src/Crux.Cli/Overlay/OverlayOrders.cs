@@ -1,7 +1,7 @@
 using Crux.Cli.Files;
+using Crux.Documents;
 using Crux.Intent.Muster;
 using Crux.Machines.Flock.Authority;
-using Crux.Node.Systems;
 using Crux.Overlay;
 using Crux.Placement.Muster;
 using Google.Protobuf;
@@ -54,7 +54,7 @@ internal sealed class OverlayOrders(NodeConnection node, string keyPath, string 
         var last = OverlayRules.FindProblem(rollout.Order, flockId, RoleOf) is null ? OverlayRules.Read(rollout.Order)!.Sequence : 0;
         var order = new OverlayOrder(build) { Sequence = Math.Max(last + 1, now), SignedUnixMs = now, StartLimitMs = StartLimitMs, ConfirmLimitMs = ConfirmLimitMs };
         using var key = OperatorOrders.Read(keyPath);
-        return ByteString.CopyFrom(SignedDocument.Sign(key, OverlayRules.Kind, flockId, order.ToByteArray()));
+        return ByteString.CopyFrom(SignedDocument.Sign(key.Signer, OverlayRules.Kind, flockId, order.ToByteArray()));
     }
 
     private static Failure Refused(string message) => new(ExitCode.Refused, message);

@@ -1,9 +1,9 @@
+using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Hordes;
 using Crux.Intent.Lists;
 using Crux.Khan;
 using Crux.Khan.Model;
-using Crux.Node.Systems;
 using Crux.Placement;
 
 namespace Crux.Cli.Placement;

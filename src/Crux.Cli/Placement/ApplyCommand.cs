@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Crux.Cli.Compose;
+using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
-using Crux.Node.Systems;
 using Crux.Placement;
 using Crux.Scheduling;
 using Google.Protobuf;
@@ -75,11 +75,11 @@ internal static class ApplyCommand
         await client.Node.DemandUpgradedFlockAsync(cancellationToken);
         var flock = (await client.Node.GetAuthorityAsync(cancellationToken)).Reply;
         var flockId = $"{flock.Bloc}/{flock.Flock}";
-        var document = SignedDocument.Sign(key, ListFormat.Kind, flockId, body.ToByteArray());
+        var document = SignedDocument.Sign(key.Signer, ListFormat.Kind, flockId, body.ToByteArray());
         var request = new ApplyRequest
         {
             Document = ByteString.CopyFrom(document),
-            Table = ServiceTables.Sign(key, flockId, document),
+            Table = ServiceTables.Sign(key.Signer, flockId, document),
             AllowStop = client.Run.AllowsStop,
             Flags = { ChangeFlags.Of(client.Run) },
         };

@@ -1,9 +1,9 @@
 using Crux.Backups;
 using Crux.Backups.Volumes;
 using Crux.Cli.Text;
+using Crux.Documents;
 using Crux.Khan;
 using Crux.Machines.Flock.Authority;
-using Crux.Node.Systems;
 using Crux.Placement;
 using Crux.Placement.Commands;
 using Grpc.Core;

@@ -1,7 +1,7 @@
+using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Khan;
-using Crux.Node.Systems;
 using Crux.Placement;
 using Grpc.Core;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net.Sockets;
 using Crux.Cli.Text;
+using Crux.Gateway;
 using Crux.Picket.Proxy;
 using Grpc.Core;
 

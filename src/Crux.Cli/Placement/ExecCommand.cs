@@ -51,7 +51,7 @@ internal static class ExecCommand
             run.Tell(() => new ExecJson("", "", code), _ => { });
             return code;
 
-            void Show(Picket.ExecOutput part)
+            void Show(Contracts.Instances.ExecOutput part)
             {
                 // A container's runtime complains outside the terminal, so nothing has added carriage returns.
                 if (part.HasError && hasTerminal)

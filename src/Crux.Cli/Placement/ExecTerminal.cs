@@ -1,13 +1,14 @@
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
-using Crux.Picket;
+using Crux.Contracts.Instances;
+using Crux.Linux;
 using Google.Protobuf;
 
 namespace Crux.Cli.Placement;
 
 /// <summary>This process's end of <c>crux exec -t</c>: the keys and the size of its terminal.</summary>
 /// <param name="hasKeys">Whether standard input is passed on, which must be a terminal then.</param>
-internal sealed partial class ExecTerminal(bool hasKeys, string? type) : IExecTerminal, IDisposable
+internal sealed class ExecTerminal(bool hasKeys, string? type) : IExecTerminal, IDisposable
 {
     /// <summary>With this many reads unsent, the next one waits.</summary>
     private const int MaxQueued = 16;
@@ -49,20 +50,11 @@ internal sealed partial class ExecTerminal(bool hasKeys, string? type) : IExecTe
         Span<ushort> window = stackalloc ushort[4];
         for (var descriptor = 0; descriptor <= 2; descriptor++)
         {
-            if (Ioctl(descriptor, GetSize, window) == 0 && window[0] > 0 && window[1] > 0)
+            if (TerminalSyscalls.Ioctl(descriptor, GetSize, window) == 0 && window[0] > 0 && window[1] > 0)
                 return new() { Rows = window[0], Columns = window[1] };
         }
         return new() { Rows = DefaultRows, Columns = Terminal.DefaultWidth };
     }
-
-    [LibraryImport("libc", EntryPoint = "ioctl")]
-    private static partial int Ioctl(int descriptor, nuint request, Span<ushort> window);
-
-    [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
-    private static partial nint Read(int descriptor, Span<byte> buffer, nint count);
-
-    [LibraryImport("libc", EntryPoint = "poll")]
-    private static partial int Poll(Span<long> entries, nuint count, int milliseconds);
 
     // Not through Console, which edits and echoes whole lines itself.
     private void ReadKeys()
@@ -70,11 +62,11 @@ internal sealed partial class ExecTerminal(bool hasKeys, string? type) : IExecTe
         var buffer = new byte[ReadBytes];
         while (true)
         {
-            var length = (int)Read(0, buffer, buffer.Length);
+            var length = (int)TerminalSyscalls.Read(0, buffer, buffer.Length);
             if (length > 0)
                 Post(new() { Keys = ByteString.CopyFrom(buffer, 0, length) });
             else if (length < 0 && Marshal.GetLastPInvokeError() is Interrupted or TryAgain)
-                _ = Poll([InputReadable], 1, Timeout.Infinite);
+                _ = TerminalSyscalls.Poll([InputReadable], 1, Timeout.Infinite);
             else
                 break;
         }

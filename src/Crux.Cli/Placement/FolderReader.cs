@@ -1,5 +1,6 @@
-using Crux.Pastiche.Archives;
-using Crux.Picket;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
+using Crux.Plumbing.Archives;
 using Google.Protobuf;
 
 namespace Crux.Cli.Placement;

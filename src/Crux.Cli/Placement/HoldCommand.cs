@@ -16,7 +16,7 @@ internal static class HoldCommand
 
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(250);
 
-    private static readonly StateRequest Summary = new() { OnlySummary = true, Service = "-", IncludeAbsent = true };
+    private static readonly StateRequest Summary = new() { OnlySummary = true, IncludeAbsent = true };
 
     public static Command Create(Terminal terminal, GlobalOptions options)
     {

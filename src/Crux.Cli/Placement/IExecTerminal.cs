@@ -1,4 +1,4 @@
-using Crux.Picket;
+using Crux.Contracts.Instances;
 
 namespace Crux.Cli.Placement;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using Crux.Khan;
-using Crux.Node.Security;
+using Crux.Plumbing;
 
 namespace Crux.Cli.Placement;
 

@@ -2,7 +2,7 @@ using System.Text;
 using Crux.Intent;
 using Crux.Khan;
 using Crux.Khan.Model;
-using Crux.Picket;
+using Crux.Launcher.Launching;
 using Crux.Placement;
 using Google.Protobuf;
 

@@ -1,6 +1,5 @@
 using Crux.Cli.Text;
-using Crux.Picket;
-using Crux.Picket.Kernel;
+using Crux.Contracts.Instances;
 using Crux.Scheduling;
 
 namespace Crux.Cli.Placement;

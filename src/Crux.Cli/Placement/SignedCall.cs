@@ -1,5 +1,5 @@
-using Crux.Node.Systems;
-using Crux.Picket;
+using Crux.Contracts.Instances;
+using Crux.Documents;
 using Crux.Placement;
 using Crux.Placement.Commands;
 using Google.Protobuf;
@@ -47,7 +47,7 @@ internal static class SignedCall
             var (next, buffer) = (new NodeCommand(command) { Challenge = challenge }, new byte[ChunkBytes]);
             while (true)
             {
-                var document = SignedDocument.Sign(key, CommandFormat.Kind, $"{flock.Bloc}/{flock.Flock}", next.ToByteArray());
+                var document = SignedDocument.Sign(key.Signer, CommandFormat.Kind, $"{flock.Bloc}/{flock.Flock}", next.ToByteArray());
                 await call.RequestStream.WriteAsync(new CommandRequest { Document = UnsafeByteOperations.UnsafeWrap(document) }, cancellationToken);
                 if (!next.HasExec && next is { Input.IsEmpty: true, Terminal: null })
                     return;

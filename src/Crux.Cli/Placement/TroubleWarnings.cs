@@ -18,7 +18,7 @@ internal static class TroubleWarnings
         limit.CancelAfter(Limit);
         try
         {
-            var request = new StateRequest { OnlySummary = true, OnlyRefusal = true, Service = "-", IncludeTroubles = true };
+            var request = new StateRequest { OnlySummary = true, OnlyRefusal = true, IncludeTroubles = true };
             return Of(await client.GetStateAsync(request, limit.Token), client.Run.IsJson ? int.MaxValue : MaxExplained);
         }
         catch (RpcException old) when (old.StatusCode == StatusCode.Unimplemented)

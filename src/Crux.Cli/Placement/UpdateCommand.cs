@@ -1,10 +1,10 @@
 using System.CommandLine;
 using Crux.Cli.Files;
 using Crux.Cli.Overlay;
+using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Muster;
-using Crux.Node.Systems;
 using Crux.Placement;
 using Crux.Placement.Muster;
 using Crux.Scheduling;
@@ -70,7 +70,7 @@ internal static class UpdateCommand
         var listed = list.ServiceHashes.ElementAtOrDefault(list.Instances.ToList().FindIndex(it => InstanceName.Parse(it).Api == name))
             ?? list.Hash;
         var body = new UpdateBody { Version = ListFormat.VersionFor(client.Node.Horde), Horde = client.Node.Horde, List = listed, Artifact = ListFormat.ArtifactOf(record), Newest = published[0].ToString() };
-        var document = SignedDocument.Sign(key, ListFormat.UpdateKind, $"{flock.Bloc}/{flock.Flock}", body.ToByteArray());
+        var document = SignedDocument.Sign(key.Signer, ListFormat.UpdateKind, $"{flock.Bloc}/{flock.Flock}", body.ToByteArray());
         var reply = await client.Calls.UpdateAsync(new ApplyRequest { Document = ByteString.CopyFrom(document) }, client.Options(cancellationToken));
         var watched = new StateRequest { Service = name };
         await Waiting.DemandTakenAsync(client, reply, watched, cancellationToken);

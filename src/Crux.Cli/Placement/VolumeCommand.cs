@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using Crux.Cli.Text;
 using Crux.Intent;
-using Crux.Picket.Disks;
+using Crux.Launcher.Disks;
 using Crux.Placement;
 using Crux.Scheduling;
 using Crux.Scheduling.Volumes;
@@ -78,7 +78,7 @@ internal static class VolumeCommand
 
     private static async Task<PlacementState> ReadAsync(PlacementClient client, CancellationToken cancellationToken)
     {
-        var request = new StateRequest { IncludeVolumes = true, OnlySummary = true, Service = "-" };
+        var request = new StateRequest { IncludeVolumes = true, OnlySummary = true };
         var state = await client.GetStateAsync(request, cancellationToken);
         return state.Unavailable.Length > 0 ? throw new Failure(ExitCode.Refused, state.Unavailable) : state;
     }

@@ -48,7 +48,7 @@ internal static class VolumeMoveCommand
     private static async Task DemandBegunAsync(PlacementClient client, IntentReply reply, string id, CancellationToken cancellationToken)
     {
         const int MaxLooks = 60;
-        var request = new StateRequest { IncludeVolumes = true, OnlySummary = true, Service = "-" };
+        var request = new StateRequest { IncludeVolumes = true, OnlySummary = true };
         for (var look = 0; look < MaxLooks; look++, await Task.Delay(LookPace.Shortest / 3, cancellationToken))
         {
             var state = await Waiting.LookAsync(client, request, cancellationToken);

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Crux.Intent;
-using Crux.Picket.Disks;
+using Crux.Launcher.Disks;
 using Crux.Scheduling;
 using Crux.Scheduling.Volumes;
 

@@ -81,7 +81,7 @@ internal sealed class Waiting(string until, bool mayForce = false)
             run.Warn(warning);
         if (!waits)
         {
-            var least = new StateRequest { OnlySummary = true, OnlyRefusal = true, Service = "-" };
+            var least = new StateRequest { OnlySummary = true, OnlyRefusal = true };
             PlacementText.WarnOfProctor(run, await LookAsync(client, least, cancellationToken));
             return ExitCode.Ok;
         }

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using Crux.Cli.Files;
+using Crux.Documents;
 using Crux.Intent.Muster;
 using Crux.Node.Security;
-using Crux.Node.Systems;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Keys;
 using Google.Protobuf;
@@ -85,5 +85,5 @@ internal sealed class KeyIssuer(NodeConnection node, OperatorKey operatorKey, Ca
         return $"{flock.Bloc}/{flock.Flock}";
     }
 
-    private async Task<ByteString> SignAsync(string kind, IMessage body) => ByteString.CopyFrom(SignedDocument.Sign(operatorKey, kind, await GetFlockIdAsync(), body.ToByteArray()));
+    private async Task<ByteString> SignAsync(string kind, IMessage body) => ByteString.CopyFrom(SignedDocument.Sign(operatorKey.Signer, kind, await GetFlockIdAsync(), body.ToByteArray()));
 }

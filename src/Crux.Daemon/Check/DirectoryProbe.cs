@@ -1,4 +1,4 @@
-using Crux.Node.Security;
+using Crux.Plumbing;
 
 namespace Crux.Daemon.Check;
 

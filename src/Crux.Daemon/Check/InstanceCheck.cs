@@ -1,5 +1,5 @@
-using Crux.Picket;
-using Crux.Picket.Launching;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
 
 namespace Crux.Daemon.Check;
 

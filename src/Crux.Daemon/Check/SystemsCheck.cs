@@ -1,8 +1,8 @@
 using System.Net.Sockets;
 using Crux.Monitoring;
 using Crux.Node;
-using Crux.Picket;
 using Crux.Picket.Dns;
+using Crux.Picket.Hosting;
 
 namespace Crux.Daemon.Check;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
+using Crux.Contracts.Instances;
 using Crux.Daemon.Packaging;
-using Crux.Picket;
-using Crux.Picket.Launching;
+using Crux.Launcher.Launching;
 
 namespace Crux.Daemon.Instances;
 
@@ -47,13 +47,13 @@ internal static class LauncherCommand
         {
             try
             {
-                var path = parsed.GetValue(state) is { } node ? Launcher.FolderOf(node) : Path.GetFullPath(parsed.GetValue(folder) ?? DefaultFolder);
+                var path = parsed.GetValue(state) is { } node ? LauncherHost.FolderOf(node) : Path.GetFullPath(parsed.GetValue(folder) ?? DefaultFolder);
                 if (parsed.GetValue(stopAll))
-                    Launcher.KillAll(path);
+                    LauncherHost.KillAll(path);
                 else if (parsed.GetValue(shutdown))
-                    await Launcher.ShutDownAsync(path, asked);
+                    await LauncherHost.ShutDownAsync(path, asked);
                 else
-                    Launcher.Run(path, parsed.GetValue(user) is { } name ? FindUser(name) : null, parsed.GetValue(transient), parsed.GetValue(consent), Log, asked);
+                    LauncherHost.Run(path, parsed.GetValue(user) is { } name ? FindUser(name) : null, parsed.GetValue(transient), parsed.GetValue(consent), Log, asked);
                 return ExitCode.Ok;
             }
             catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or ArgumentException or InstanceRefusedException or OperationCanceledException)

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Crux.Daemon.Run;
 using Crux.Node;
 using Crux.Node.Security;
+using Crux.Plumbing;
 
 namespace Crux.Daemon.Join;
 
@@ -82,16 +83,13 @@ internal static class InitCommand
 
     private static (int Code, string Output) Ask(string keyPath, params string[] arguments)
     {
-        var start = new ProcessStartInfo("crux", [.. arguments, "--timeout", "30s"]) { RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo("crux", [.. arguments, "--timeout", "30s"]);
         // These could lead to another flock, which must never be sealed by this command.
         foreach (var variable in start.Environment.Keys.Where(key => key.StartsWith("CRUX_", StringComparison.OrdinalIgnoreCase)).ToList())
             start.Environment.Remove(variable);
         // With this variable crux also ignores its current context.
         start.Environment["CRUX__OPERATOR_KEY"] = keyPath;
-        using var process = Process.Start(start)!;
-        var errors = process.StandardError.ReadToEndAsync();
-        var output = process.StandardOutput.ReadToEnd() + errors.Result;
-        process.WaitForExit();
-        return (process.ExitCode, output);
+        var crux = ChildProcess.RunAsync(start, CancellationToken.None).GetAwaiter().GetResult();
+        return (crux.ExitCode, crux.Output + crux.Errors);
     }
 }

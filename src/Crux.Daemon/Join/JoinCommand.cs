@@ -7,6 +7,7 @@ using Crux.Daemon.Check;
 using Crux.Daemon.Run;
 using Crux.Node;
 using Crux.Node.Security;
+using Crux.Plumbing;
 
 namespace Crux.Daemon.Join;
 

@@ -1,9 +1,9 @@
-using System.Runtime.InteropServices;
+using Crux.Linux;
 
 namespace Crux.Daemon.Memory;
 
 /// <summary>Gives free memory back to the kernel. The runtime does so only in collections, and an idle process has almost none.</summary>
-internal sealed partial class TrimDriver : IDisposable
+internal sealed class TrimDriver : IDisposable
 {
     private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(5);
 
@@ -15,9 +15,6 @@ internal sealed partial class TrimDriver : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    [LibraryImport("libc", EntryPoint = "malloc_trim")]
-    private static partial int TrimNativeHeap(nuint keptBytes);
-
     private void Look()
     {
         lock (_gate)
@@ -28,7 +25,7 @@ internal sealed partial class TrimDriver : IDisposable
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         try
         {
-            _ = TrimNativeHeap(0);
+            _ = ProcessSyscalls.TrimHeap(0);
         }
         catch (EntryPointNotFoundException)
         {

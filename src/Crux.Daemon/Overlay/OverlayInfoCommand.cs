@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Crux.Node;
 using Crux.Overlay;
+using Crux.Plumbing;
 
 namespace Crux.Daemon.Overlay;
 

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Crux.Daemon.Run;
 using Crux.Node;
+using Crux.Node.Flock;
 using Crux.Overlay;
 using Microsoft.Extensions.Hosting.Systemd;
 
@@ -28,7 +29,7 @@ internal sealed class Supervisor(OverlayStore store, RunReporter systemd, Superv
     {
         if (!NameRules.Holds(options.Bloc) || !NameRules.Holds(options.Flock) || string.IsNullOrEmpty(options.StateDirectory))
             return null;
-        var store = new OverlayStore(RunningBuild.FlockDirectoryOf(options));
+        var store = new OverlayStore(FlockStore.DirectoryOf(options.StateDirectory, new BlocId(options.Bloc), options.Flock));
         if (!Directory.Exists(store.Folder) || store.Read(out _).Wanted() is null)
             return null;
         // Root must not run what user crux has put into its own state directory.

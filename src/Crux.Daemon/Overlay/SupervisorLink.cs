@@ -29,9 +29,9 @@ internal sealed class SupervisorLink(int pipe) : ISystemdNotifier
             return null;
         ProcessCalls.EndWithParent();
         var link = new SupervisorLink(pipe);
-        Node.RunningBuild.Overlay = link.Build.Split('@')[0];
+        Plumbing.RunningBuild.Overlay = link.Build.Split('@')[0];
         if (Path.GetDirectoryName(Environment.GetEnvironmentVariable(ImageVariable)) is { } image)
-            Node.RunningBuild.ImageDirectory = image;
+            Plumbing.RunningBuild.ImageDirectory = image;
         return link;
     }
 

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using Crux.Client;
 using Crux.Node;
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.Json;
 using Microsoft.Extensions.FileProviders;

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using Crux.Plumbing;
 
 namespace Crux.Daemon.Tour;
 
@@ -29,27 +30,13 @@ internal sealed class CruxRunner(string program, TourFlock flock, Story story)
         var info = new ProcessStartInfo(program, ["--socket", flock.Up.Last().Socket, "--operator-key", flock.OperatorKeyPath, "--timeout", "60s", .. arguments])
         {
             WorkingDirectory = flock.Directory,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
         };
-        using var crux = Start(info);
         try
         {
-            var (output, error) = (crux.StandardOutput.ReadToEndAsync(cancel), crux.StandardError.ReadToEndAsync(cancel));
-            await crux.WaitForExitAsync(cancel);
-            return crux.ExitCode == expected ? await output : throw new TourBrokeException($"'crux {arguments[0]}' ended with {crux.ExitCode}: {await output} {await error}");
-        }
-        finally
-        {
-            crux.Kill();
-        }
-    }
-
-    private static Process Start(ProcessStartInfo info)
-    {
-        try
-        {
-            return Process.Start(info)!;
+            var crux = await ChildProcess.RunAsync(info, cancel);
+            return crux.ExitCode == expected
+                ? crux.Output
+                : throw new TourBrokeException($"'crux {arguments[0]}' ended with {crux.ExitCode}: {crux.Output} {crux.Errors}");
         }
         catch (Win32Exception problem)
         {

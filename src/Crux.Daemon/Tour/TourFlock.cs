@@ -1,6 +1,7 @@
 using Crux.Monitoring;
 using Crux.Node;
 using Crux.Node.Security;
+using Crux.Plumbing;
 using Crux.Services.Operator;
 using Crux.Store;
 using Microsoft.Extensions.Logging;

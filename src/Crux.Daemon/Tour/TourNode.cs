@@ -1,5 +1,5 @@
 using Crux.Node;
-using Crux.Picket;
+using Crux.Picket.Hosting;
 
 namespace Crux.Daemon.Tour;
 

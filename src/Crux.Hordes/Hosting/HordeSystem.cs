@@ -4,6 +4,7 @@ using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
 using Crux.Placement;
+using Crux.Plumbing;
 using Crux.Services.Hordes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;

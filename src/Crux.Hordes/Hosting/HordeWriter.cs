@@ -1,15 +1,16 @@
+using Crux.Contracts.Files;
+using Crux.Contracts.Info;
+using Crux.Documents;
 using Crux.Hordes.Peers;
 using Crux.Intent;
 using Crux.Intent.Hordes;
 using Crux.Intent.Muster;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
-using Crux.Pastiche;
-using Crux.Placement;
 using Crux.Placement.Commands;
 using Crux.Placement.Muster;
+using Crux.Plumbing;
 using Crux.Store;
-using Crux.Store.Manifests;
 using Google.Protobuf;
 
 namespace Crux.Hordes.Hosting;
@@ -27,13 +28,13 @@ internal sealed class HordeWriter(NodeContext node, HordeMirror mirror, Invitati
 
     public async Task<HordeOutcome> ChangeAsync(HordeChange change, CancellationToken cancellationToken)
     {
-        var document = HordeDocument.Read(new() { Value = change.Document }) ?? throw PlacementFault.Refused("The record is malformed. Compare 'crux --version' with 'fulcrum --version'.");
+        var document = HordeDocument.Read(new() { Value = change.Document }) ?? throw CallFault.Refused("The record is malformed. Compare 'crux --version' with 'fulcrum --version'.");
         var (record, accepted) = (document.Record, default(PeerContacts));
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             var (hordes, lists) = (await mirror.SyncAsync(cancellationToken), await _info.GetAsync(IntentKeys.ListsLock, cancellationToken));
             if ((FindProblem(hordes, document) ?? await FindObstacleAsync(hordes, record, cancellationToken)) is { } problem)
-                throw PlacementFault.Refused($"Nothing was changed: {problem}.");
+                throw CallFault.Refused($"Nothing was changed: {problem}.");
             var audit = await _audit.PrepareAsync(_audit.ActionOf(record.Horde, document.Signer, HordeFormat.Describe(record)), AuditTrail.Settings, cancellationToken);
             List<InfoWrite> writes = [new(HordeKeys.Of(record), record.Delete ? null : change.Document.ToByteArray()), new(HordeKeys.Lock, []), new(IntentKeys.ListsLock, []), .. audit.Writes];
             if (change.Invitation is not null && record.Peering is not null)
@@ -42,7 +43,7 @@ internal sealed class HordeWriter(NodeContext node, HordeMirror mirror, Invitati
             if ((await _info.CommitAsync(new(unchanged, writes), cancellationToken)).Succeeded)
                 return await FinishAsync(record, cancellationToken);
         }
-        throw PlacementFault.Refused("Hordes or lists kept changing, so nothing was written. Try again.");
+        throw CallFault.Refused("Hordes or lists kept changing, so nothing was written. Try again.");
     }
 
     private async Task<HordeOutcome> FinishAsync(HordeRecord record, CancellationToken cancellationToken)

@@ -1,5 +1,5 @@
+using Crux.Documents;
 using Crux.Intent.Hordes;
-using Crux.Node.Security;
 using Crux.Node.Systems;
 using Crux.Protos;
 using Crux.Services;
@@ -61,7 +61,7 @@ internal sealed class FederationService(NodeContext node, HordeMirror mirror, St
     {
         var peer = Identify(request.Greeting, context);
         if (request.Statement is not { Destination.IsEmpty: false } asked || !NameRules.Holds(asked.Service) || asked.Service.StartsWith(ILocalNames.ReservedPrefix, StringComparison.Ordinal)
-            || !OperatorKey.IsPublicKey(asked.PublicKey.Span) || ExportsOf(peer).Find(selector => selector.Api == HordeNames.Qualify(peer.Horde, request.Api)) is not { } exported
+            || !P256Keys.IsPublicKey(asked.PublicKey.Span) || ExportsOf(peer).Find(selector => selector.Api == HordeNames.Qualify(peer.Horde, request.Api)) is not { } exported
             || !(await FindAsync(exported, context.CancellationToken)).Offers.Any(offer => offer.Proximity == Proximity.SameNode && (offer.Entry.KeyHash == asked.Destination || offer.Entry.NextKeyHash == asked.Destination)))
         {
             throw Denied("The peer does not export this instance.");

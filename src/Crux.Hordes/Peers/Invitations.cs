@@ -1,9 +1,10 @@
 using System.Security.Cryptography;
+using Crux.Contracts.Info;
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
-using Crux.Placement;
 using Crux.Placement.Commands;
+using Crux.Plumbing;
 using Crux.Store;
 using Google.Protobuf;
 using Grpc.Core;
@@ -31,22 +32,22 @@ internal sealed class Invitations(NodeContext node, HordeMirror mirror)
     {
         using var key = ECDsa.Create();
         if (!PeerContactRules.IsValid(invitation.Inviter) || !TryImport(key, invitation.Key) || OperatorRoster.KeyOf(key.ExportSubjectPublicKeyInfo()).ToString() != record.Peering.Id)
-            throw PlacementFault.Refused("The invitation is damaged. Copy it again.");
+            throw CallFault.Refused("The invitation is damaged. Copy it again.");
         if (NowUnixMs >= invitation.ExpiresUnixMs)
-            throw PlacementFault.Refused(Expired);
+            throw CallFault.Refused(Expired);
         var isLocal = invitation.FlockUuid == await ReadUuidAsync(cancellationToken);
         var greeting = new PeerGreeting { Horde = invitation.Inviter.Horde, Sender = await DescribeSelfAsync(record, withNodes: !isLocal, cancellationToken) };
         if (isLocal)
-            return greeting.Horde != record.Horde ? await RedeemAsync(greeting, cancellationToken) : throw PlacementFault.Refused("This horde made the invitation. Accept it in the other one.");
+            return greeting.Horde != record.Horde ? await RedeemAsync(greeting, cancellationToken) : throw CallFault.Refused("This horde made the invitation. Accept it in the other one.");
         using var certificate = PinnedCertificate.Create(key, "crux invitation");
         try
         {
             var contacts = await PeerCalls.AskAsync(certificate, invitation.Inviter.Nodes, (client, options) => client.RedeemAsync(greeting, options), cancellationToken);
-            return PeerContactRules.IsValid(contacts) && contacts.Id == record.Peering.Id && contacts.Nodes.Count > 0 ? contacts : throw PlacementFault.Refused("The peer's answer is malformed.");
+            return PeerContactRules.IsValid(contacts) && contacts.Id == record.Peering.Id && contacts.Nodes.Count > 0 ? contacts : throw CallFault.Refused("The peer's answer is malformed.");
         }
         catch (RpcException problem) when (problem.StatusCode == StatusCode.Unavailable)
         {
-            throw PlacementFault.Refused($"{problem.Status.Detail} Check the firewall between the flocks, and that the invitation was not replaced.");
+            throw CallFault.Refused($"{problem.Status.Detail} Check the firewall between the flocks, and that the invitation was not replaced.");
         }
     }
 

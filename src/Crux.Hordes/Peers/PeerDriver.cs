@@ -1,6 +1,6 @@
 using Crux.Intent.Hordes;
 using Crux.Node.Systems;
-using Crux.Placement;
+using Crux.Plumbing;
 using Crux.Store;
 using Google.Protobuf;
 using Grpc.Core;
@@ -38,7 +38,7 @@ internal sealed class PeerDriver(NodeContext node, HordeMirror mirror)
         var (old, key) = (peer.Contacts!, HordeKeys.ContactsOf(peer.Document.Record));
         var next = new PeerContacts { Id = old.Id, Flock = old.Flock, Horde = old.Horde, Ended = old.Ended || hasEnded, Nodes = { told.Nodes.Count > 0 ? told.Nodes : old.Nodes } };
         if (!old.Ended && !next.Equals(old) && !(await node.Get<IGroupInfo>().CommitAsync(new([new(key, peer.StoredContacts!.Revision)], [new(key, next.ToByteArray())]), cancellationToken)).Succeeded)
-            throw PlacementFault.Refused("The peering changed at the same time. Run the command again.");
+            throw CallFault.Refused("The peering changed at the same time. Run the command again.");
     }
 
     public async Task<PeerState> ProbeAsync(Peer peer, CancellationToken cancellationToken)

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Crux.Intent.Hordes;
 using Crux.Node.Systems;
-using Crux.Placement;
+using Crux.Plumbing;
 using Crux.Protos;
 using Crux.Services;
 using Grpc.Core;
@@ -59,7 +59,7 @@ internal sealed class PeerOffers(NodeContext node, HordeMirror mirror)
                 await Loops.UntilFirstEndsAsync(
                     stopping, token => ReadAsync(peer, source, feed, token), token => mirror.WatchAsync(token).AnyAsync(_ => Find()?.Contacts!.Nodes.Contains(source) != true, token).AsTask());
             }
-            catch (Exception problem) when (PlacementFault.IsOfNetwork(problem))
+            catch (Exception problem) when (CallFault.IsOfNetwork(problem))
             {
                 new HordeReporter(node.Loggers).PeerUnreachable(peer.Group, problem.Message);
                 if (++feed.Failures == MaxFailures)

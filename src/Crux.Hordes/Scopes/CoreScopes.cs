@@ -1,6 +1,6 @@
 using Crux.Intent.Hordes;
 using Crux.Machines.Flock.Authority;
-using Crux.Placement;
+using Crux.Plumbing;
 using Crux.Protos;
 using Crux.Services.Hordes;
 
@@ -53,7 +53,7 @@ internal static class CoreScopes
         table.Add<BeatRequest, BeatReply>(Heartbeater.Descriptor, "Beat", HordeRights.None, (request, call) =>
         {
             if (!call.Caller.IsInstance && !request.Goodbye && !call.Mirror.Book.Map.Contains(call.Horde, call.Node.Facts.Id))
-                throw PlacementFault.Refused($"This node is not in the horde '{call.Horde}'. See 'crux horde show {call.Horde}'.");
+                throw CallFault.Refused($"This node is not in the horde '{call.Horde}'. See 'crux horde show {call.Horde}'.");
         });
     }
 

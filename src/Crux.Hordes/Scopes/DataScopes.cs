@@ -1,8 +1,8 @@
+using Crux.Documents;
 using Crux.Intent.Hordes;
 using Crux.Intent.Muster;
 using Crux.Pastiche;
 using Crux.Placement.Muster;
-using Crux.Store.Manifests;
 using Crux.Store.Wire;
 
 namespace Crux.Hordes.Scopes;

@@ -1,7 +1,7 @@
+using Crux.Gateway;
 using Crux.Intent;
 using Crux.Intent.Hordes;
 using Crux.Intent.Lists;
-using Crux.Picket.Proxy;
 using Crux.Placement;
 using Crux.Placement.Commands;
 using Crux.Protos.Apps;

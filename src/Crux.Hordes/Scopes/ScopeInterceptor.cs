@@ -1,8 +1,8 @@
 using Crux.Hordes.Peers;
 using Crux.Intent.Hordes;
 using Crux.Node.Systems;
-using Crux.Placement;
 using Crux.Placement.Commands;
+using Crux.Plumbing;
 using Crux.Services.Hordes;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -98,7 +98,7 @@ internal sealed class ScopeInterceptor(NodeContext node, HordeMirror mirror, Sco
                     : $"This needs the role {HordeFormat.Roles.First(role => (role.Value & Scope.Needs) != 0).Key} in the horde '{horde}'. See 'crux horde operator list'."));
             }
             // An instance needs neither the keepers nor the node's copy.
-            return Call.Caller.IsInstance || hordes.Book.Hordes.ContainsKey(horde) ? null : PlacementFault.Refused($"There is no horde '{horde}'. Check --horde and {HordeNames.Variable}, or see 'crux horde list'.");
+            return Call.Caller.IsInstance || hordes.Book.Hordes.ContainsKey(horde) ? null : CallFault.Refused($"There is no horde '{horde}'. Check --horde and {HordeNames.Variable}, or see 'crux horde list'.");
         }
 
         /// <summary>Also for each message of a stream, which so ends with its operator's role.</summary>

@@ -1,3 +1,4 @@
+using Crux.Contracts.Info;
 using Crux.Ingress.Tables;
 using Crux.Store;
 using Crux.Store.Secrets;

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using Crux.Node.Security;
-using Crux.Picket.Linux;
+using Crux.Linux;
+using Crux.Plumbing;
 
 namespace Crux.Ingress.Certificates;
 
@@ -63,26 +63,20 @@ internal sealed class Lego(string folder)
 
     private static async Task RunAsync(string[] arguments, CancellationToken cancellationToken)
     {
-        var start = new ProcessStartInfo(Spawner.Tool(Program), arguments) { RedirectStandardError = true, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo(Spawner.Tool(Program), arguments);
         foreach (var name in start.Environment.Keys.Except(PassedVariables).ToList())
             start.Environment.Remove(name);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(Limit);
-        using var process = Process.Start(start) ?? throw new IOException("lego did not start.");
         try
         {
-            var texts = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(limit.Token), process.StandardError.ReadToEndAsync(limit.Token));
-            await process.WaitForExitAsync(limit.Token);
-            if (process.ExitCode != 0)
-                throw new IOException(FindReason(string.Join('\n', texts)));
+            var lego = await ChildProcess.RunAsync(start, limit.Token);
+            if (lego.ExitCode != 0)
+                throw new IOException(FindReason($"{lego.Output}\n{lego.Errors}"));
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw new IOException($"the authority did not finish within {Limit.TotalMinutes:0} minutes");
-        }
-        finally
-        {
-            process.Kill();
         }
     }
 

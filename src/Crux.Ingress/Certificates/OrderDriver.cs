@@ -1,6 +1,7 @@
+using Crux.Contracts.Info;
 using Crux.Ingress.Tables;
 using Crux.Node.Systems;
-using Crux.Placement;
+using Crux.Plumbing;
 using Crux.Store;
 using Crux.Store.Secrets;
 using Google.Protobuf;

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Crux.Gateway;
 using Crux.Ingress.Serving;
-using Crux.Picket.Gateway;
 
 namespace Crux.Ingress.Operations;
 

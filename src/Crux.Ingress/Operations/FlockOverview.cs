@@ -1,6 +1,6 @@
 using Crux.Node.Systems;
-using Crux.Placement;
 using Crux.Placement.Dean;
+using Crux.Plumbing;
 using Grpc.Core;
 
 namespace Crux.Ingress.Operations;
@@ -42,7 +42,7 @@ internal sealed class FlockOverview(NodeContext node, Func<bool> isIngress)
     {
         var (members, unavailable) = await ListAsync(new(), limit / 2, cancellationToken);
         if (members.Nodes.Count == 0)
-            throw PlacementFault.Refused(unavailable.Length > 0 ? unavailable : "No node serves routes, so there is no access log. See 'crux ingress'.");
+            throw CallFault.Refused(unavailable.Length > 0 ? unavailable : "No node serves routes, so there is no access log. See 'crux ingress'.");
         var answers = await AskAsync(members, (client, call) => client.ReadAccessLogAsync(request, call), limit / 2, cancellationToken);
         var heard = answers.Select(it => it.Answer).OfType<AccessReply>().ToList();
         return new AccessReply
@@ -99,7 +99,7 @@ internal sealed class FlockOverview(NodeContext node, Func<bool> isIngress)
             using var call = start(new(node.Peers.Connect(member)), new(deadline: DateTime.UtcNow + limit, cancellationToken: cancellationToken));
             return await call;
         }
-        catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem) when (CallFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
         {
             return null;
         }

@@ -1,7 +1,7 @@
 using Crux.Node.Systems;
 using Crux.Picket.Proxy;
-using Crux.Placement;
 using Crux.Placement.Proctor;
+using Crux.Plumbing;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -16,7 +16,7 @@ internal sealed class IngressPeersService(NodeContext node, NodeOverview overvie
         var catalog = snapshot.Situation.Catalog;
         var statement = catalog.Intent.IngressList?.Ingress;
         if (statement is not null && snapshot.Situation.Restraint == Scheduling.Holds.Restraint.Starting)
-            throw PlacementFault.Refused("Proctor is still waiting for the nodes. Try again in a moment.");
+            throw CallFault.Refused("Proctor is still waiting for the nodes. Try again in a moment.");
         var routed = catalog.Effective.FirstOrDefault(
             service => service.Statement.Program.Routes.Count > 0 && NodeOverview.Matches(service.Name, request.Horde, request.Service));
         return new IngressMembers

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
-using Crux.Picket.Gateway;
-using Crux.Picket.Linux;
+using Crux.Gateway;
+using Crux.Linux;
 
 namespace Crux.Ingress.Serving;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text;
-using Crux.Picket.Gateway;
-using Crux.Picket.Proxy;
+using Crux.Gateway;
 
 namespace Crux.Ingress.Serving;
 

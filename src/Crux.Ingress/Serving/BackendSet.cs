@@ -1,5 +1,4 @@
-using Crux.Picket.Gateway;
-using Crux.Picket.Proxy;
+using Crux.Gateway;
 
 namespace Crux.Ingress.Serving;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net;
-using Crux.Picket.Gateway;
-using Crux.Picket.Linux;
+using Crux.Gateway;
+using Crux.Linux;
 using Microsoft.AspNetCore.Http;
 using Yarp.ReverseProxy.Forwarder;
 

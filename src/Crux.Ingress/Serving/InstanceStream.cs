@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Crux.Picket.Proxy;
+using Crux.Gateway;
 
 namespace Crux.Ingress.Serving;
 

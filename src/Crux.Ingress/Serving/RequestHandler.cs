@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Crux.Picket.Gateway;
+using Crux.Gateway;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

@@ -1,4 +1,4 @@
-using Crux.Picket.Gateway;
+using Crux.Gateway;
 
 namespace Crux.Ingress.Serving;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Crux.Store;
+using Crux.Contracts.Info;
 using Google.Protobuf;
 
 namespace Crux.Ingress.Tables;

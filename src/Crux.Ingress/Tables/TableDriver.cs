@@ -1,10 +1,10 @@
+using Crux.Gateway;
 using Crux.Ingress.Certificates;
 using Crux.Ingress.Serving;
 using Crux.Node.Systems;
-using Crux.Picket.Gateway;
 using Crux.Picket.Proxy;
-using Crux.Placement;
 using Crux.Placement.Dean;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Store.Secrets;
 using Google.Protobuf;

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Crux.Node.Security;
+using Crux.Plumbing;
 using Google.Protobuf;
 
 namespace Crux.Ingress.Tables;

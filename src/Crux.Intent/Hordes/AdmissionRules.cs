@@ -13,7 +13,7 @@ public static class AdmissionRules
 
     internal const string OtherPublishers = "other-publishers", Containers = "containers", AbsoluteExec = "absolute-exec", FixedPorts = "fixed-ports", NoLimits = "no-limits";
 
-    internal const string HostNetwork = "host-network", Mounts = "mounts", Devices = "devices", Capabilities = "capabilities";
+    public const string HostNetwork = "host-network", Mounts = "mounts", Devices = "devices", Capabilities = "capabilities";
     internal const string LinkLocal = "link-local";
 
     /// <summary>The rules that are stored in <see cref="HordeSettings.Rules"/>. Never add one.</summary>
@@ -40,10 +40,10 @@ public static class AdmissionRules
         _ => $"{amount}",
     };
 
-    internal static Resources? QuotaOf(HordeSettings settings) => new Resources(settings.CpuMillis, settings.MemoryBytes, settings.Instances) is var quota && quota != default ? quota : null;
+    public static Resources? QuotaOf(HordeSettings settings) => new Resources(settings.CpuMillis, settings.MemoryBytes, settings.Instances) is var quota && quota != default ? quota : null;
 
     /// <summary>The verdict on a change of what a horde asks for. One that is over its quota may still shrink.</summary>
-    internal static AdmissionVerdict Judge(HordeSettings settings, Resources before, Resources after)
+    public static AdmissionVerdict Judge(HordeSettings settings, Resources before, Resources after)
     {
         QuotaUse[] uses =
         [

@@ -23,17 +23,17 @@ public sealed class HordeAuthority(HordeBook book, string flockId, Func<Id128, O
     public ILookup<string, PeerAccess> ListAccess() =>
         book.Peers.SelectMany(peers => peers).ToLookup(peer => peer.Horde, peer => new PeerAccess(peer.Group, IsActive(peer) ? peer.Peering.Exports : [], !peer.IsInThisFlock));
 
-    internal bool MaySign(Id128 key, HordeRecord record) => roleOf(key) >= OperatorRole.Trust
+    public bool MaySign(Id128 key, HordeRecord record) => roleOf(key) >= OperatorRole.Trust
         || (record is { Peering: not null } or { Grant.Role: not "admin" } && GrantsOf(key, record.Horde).Any(it => it.Record.Grant.Role == "admin" && Accepts(it)));
 
-    internal bool IsActive(Peer peer) => IsOpen(peer) && (!peer.IsInThisFlock || OtherSideOf(peer) is not null);
+    public bool IsActive(Peer peer) => IsOpen(peer) && (!peer.IsInThisFlock || OtherSideOf(peer) is not null);
 
     /// <summary>For a peer in this flock; null once that side has ended.</summary>
-    internal Peer? OtherSideOf(Peer peer) =>
+    public Peer? OtherSideOf(Peer peer) =>
         book.Peers[peer.Contacts!.Horde].FirstOrDefault(other => other.IsInThisFlock && other.Peering.Id == peer.Peering.Id && other.Contacts!.Horde == peer.Horde && IsOpen(other));
 
     /// <summary>Why nothing may be started in a horde, with what to do and no full stop; null if all is well.</summary>
-    internal string? FindProblem(string horde) =>
+    public string? FindProblem(string horde) =>
         horde.Length == 0 ? null
         : !book.Hordes.TryGetValue(horde, out var settings) ? $"there is no horde '{horde}'. See 'crux horde list'"
         : !Accepts(settings) ? $"no present operator has signed the horde '{horde}'. Review it, and sign it with 'crux horde set {horde}'"

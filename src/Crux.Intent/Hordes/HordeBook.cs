@@ -25,21 +25,21 @@ public sealed class HordeBook
     /// <summary>By key id.</summary>
     public ILookup<string, HordeDocument> Grants => field ??= Documents.Where(it => it.Record.Grant is not null).ToLookup(it => it.Record.Grant.Key);
 
-    internal ILookup<string, HordeDocument> ByHorde => field ??= Documents.ToLookup(it => it.Record.Horde);
+    public ILookup<string, HordeDocument> ByHorde => field ??= Documents.ToLookup(it => it.Record.Horde);
 
     /// <summary>By horde.</summary>
-    internal ILookup<string, Peer> Peers => field ??=
+    public ILookup<string, Peer> Peers => field ??=
         Documents.Where(it => it.Record.Peering is not null).Select(it => Peer.Of(it, _entries.GetValueOrDefault(HordeKeys.ContactsOf(it.Record))?.Entry)).ToLookup(peer => peer.Horde);
 
     /// <summary>By the id of each of their nodes, and of their invitation.</summary>
-    internal ILookup<string, Peer> PeersByKey => field ??=
+    public ILookup<string, Peer> PeersByKey => field ??=
         Peers.SelectMany(peers => peers).SelectMany(peer => (peer.Contacts?.Nodes ?? []).Select(node => node.Id).Append(peer.Peering.Id), ValueTuple.Create).ToLookup(it => it.Item2, it => it.Item1);
 
-    internal HordeMap Map => field ??= new(this);
+    public HordeMap Map => field ??= new(this);
 
-    internal IEnumerable<HordeEntry> Entries => _entries.Values.Select(it => it.Entry);
+    public IEnumerable<HordeEntry> Entries => _entries.Values.Select(it => it.Entry);
 
-    internal bool IsEmpty => _entries.IsEmpty;
+    public bool IsEmpty => _entries.IsEmpty;
 
     /// <summary>Reads entries.</summary>
     public static HordeBook Of(IEnumerable<HordeEntry> entries) => new(Empty._entries.SetItems(entries.Select(entry => KeyValuePair.Create(entry.Key, new Stored(entry)))));
@@ -50,15 +50,15 @@ public sealed class HordeBook
     /// <summary>The grants that apply to a horde.</summary>
     public IEnumerable<HordeDocument> OperatorsOf(string horde) => ByHorde[horde].Union(ByHorde[HordeKeys.AllHordes]).Where(it => it.Record.Grant is not null);
 
-    internal HordeSettings? SettingsOf(string horde) => horde.Length == 0 ? null : Hordes.GetValueOrDefault(horde)?.Record.Settings;
+    public HordeSettings? SettingsOf(string horde) => horde.Length == 0 ? null : Hordes.GetValueOrDefault(horde)?.Record.Settings;
 
-    internal long RevisionOf(string key) => _entries.GetValueOrDefault(key)?.Entry.Revision ?? 0;
+    public long RevisionOf(string key) => _entries.GetValueOrDefault(key)?.Entry.Revision ?? 0;
 
-    internal HordeBook With(string key, byte[]? value, long revision) =>
+    public HordeBook With(string key, byte[]? value, long revision) =>
         new(value is null ? _entries.Remove(key) : _entries.SetItem(key, new(new() { Key = key, Value = UnsafeByteOperations.UnsafeWrap(value), Revision = revision })));
 
     /// <summary>What a dean needs to check the lists of these hordes.</summary>
-    internal IEnumerable<HordeEntry> ProofFor(NodeId node, IEnumerable<string> hordes) => hordes.Where(horde => horde.Length > 0)
+    public IEnumerable<HordeEntry> ProofFor(NodeId node, IEnumerable<string> hordes) => hordes.Where(horde => horde.Length > 0)
         .SelectMany(horde => OperatorsOf(horde).Concat([Hordes.GetValueOrDefault(horde), Nodes.GetValueOrDefault(node.ToString())])).OfType<HordeDocument>().Distinct().Select(it => it.Entry);
 
     private sealed class Stored(HordeEntry entry)

@@ -1,5 +1,5 @@
+using Crux.Documents;
 using Crux.Machines.Flock.Authority;
-using Crux.Node.Systems;
 
 namespace Crux.Intent.Hordes;
 
@@ -20,7 +20,7 @@ public sealed class HordeDocument
     /// <summary>The key that claims to have signed.</summary>
     public Id128 Signer { get; }
 
-    internal static HordeDocument? Read(HordeEntry entry) =>
+    public static HordeDocument? Read(HordeEntry entry) =>
         SignedDocument.TryRead(entry.Value.Memory, out var signed) && SignedBodies.Parse(entry.Value.Memory, HordeRecord.Parser) is { } record
         && HordeFormat.FindProblem(record) is null ? new(entry, signed, record) : null;
 

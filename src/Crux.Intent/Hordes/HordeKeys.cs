@@ -6,12 +6,12 @@ public static class HordeKeys
     /// <summary>In place of a horde's name in a grant.</summary>
     public const string AllHordes = "*";
 
-    internal const string Prefix = IntentKeys.Prefix + "hordes/v1/";
+    public const string Prefix = IntentKeys.Prefix + "hordes/v1/";
 
     /// <summary>Written with every change, so that each is checked against all before it.</summary>
-    internal const string Lock = Prefix + "lock";
+    public const string Lock = Prefix + "lock";
 
-    internal const string Contacts = Prefix + "contacts/";
+    public const string Contacts = Prefix + "contacts/";
 
     /// <summary>Where a record is stored.</summary>
     public static string Of(HordeRecord record) => Prefix + record switch
@@ -22,5 +22,5 @@ public static class HordeKeys
         _ => $"settings/{record.Horde}",
     };
 
-    internal static string ContactsOf(HordeRecord peering) => $"{Contacts}{peering.Horde}/{peering.Peering.Name}";
+    public static string ContactsOf(HordeRecord peering) => $"{Contacts}{peering.Horde}/{peering.Peering.Name}";
 }

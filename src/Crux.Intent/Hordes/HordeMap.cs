@@ -7,7 +7,7 @@ namespace Crux.Intent.Hordes;
 
 /// <summary>Which nodes each horde has. Only assigned attributes count, never what a node says of itself.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class HordeMap(HordeBook book)
+public sealed class HordeMap(HordeBook book)
 {
     private readonly List<string> _exclusive = [.. book.Hordes.Values.Select(it => it.Record).Where(it => it.Settings.ExclusiveSinceUnixMs != 0).OrderBy(it => it.Settings.ExclusiveSinceUnixMs).Select(it => it.Horde)];
     private readonly ConcurrentDictionary<string, NodeFilter?> _filters = [];

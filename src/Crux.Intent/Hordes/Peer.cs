@@ -4,7 +4,7 @@ namespace Crux.Intent.Hordes;
 
 /// <summary>A horde's side of a peering.</summary>
 /// <param name="Contacts">The other side; null until the invitation is accepted.</param>
-internal sealed record Peer(HordeDocument Document, PeerContacts? Contacts, HordeEntry? StoredContacts)
+public sealed record Peer(HordeDocument Document, PeerContacts? Contacts, HordeEntry? StoredContacts)
 {
     public string Horde => Document.Record.Horde;
 

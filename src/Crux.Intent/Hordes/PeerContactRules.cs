@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Crux.Intent.Hordes;
 
 /// <summary>What two peers tell each other about their nodes.</summary>
-internal static class PeerContactRules
+public static class PeerContactRules
 {
     /// <summary>A larger flock names the horde's nodes first. The others can't call the peer or be called by it.</summary>
     public const int MaxNodes = 2_048;

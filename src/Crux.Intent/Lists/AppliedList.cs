@@ -1,13 +1,13 @@
+using Crux.Contracts.Files;
+using Crux.Contracts.Info;
 using Crux.Khan;
 using Crux.Khan.Model;
-using Crux.Pastiche;
-using Crux.Store;
 
 namespace Crux.Intent.Lists;
 
 /// <summary>A list as group info holds it. Reading it does not check its signature.</summary>
 /// <param name="Problem">Why this daemon can't read it, as a clause; null if it can. Then it has no services.</param>
-internal sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<ListedService> Services, string? Problem)
+public sealed record AppliedList(string Name, ListBody Body, IReadOnlyList<ListedService> Services, string? Problem)
 {
     // Most lists have none, and are not parsed as a whole.
     private readonly Lazy<IngressSettings?> _ingress = new(() =>

@@ -1,6 +1,5 @@
+using Crux.Contracts.Instances;
 using Crux.Khan.Model;
-using Crux.Picket;
-using Crux.Picket.Containers;
 
 namespace Crux.Intent.Lists;
 

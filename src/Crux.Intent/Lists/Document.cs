@@ -1,15 +1,14 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using Crux.Documents;
 using Crux.Intent.Muster;
 using Crux.Machines.Flock.Authority;
-using Crux.Node.Systems;
-using Crux.Store.Manifests;
 using Google.Protobuf;
 
 namespace Crux.Intent.Lists;
 
 /// <summary>The bytes of a signed document, parsed on first use as the kind that the caller expects.</summary>
-internal sealed class Document(ReadOnlyMemory<byte> raw)
+public sealed class Document(ReadOnlyMemory<byte> raw)
 {
     private const int HashBytes = 16;
 

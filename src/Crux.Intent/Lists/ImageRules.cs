@@ -3,7 +3,7 @@ using Crux.Khan.Model;
 namespace Crux.Intent.Lists;
 
 /// <summary>What follows for a statement from whether its program is a container image.</summary>
-internal static class ImageRules
+public static class ImageRules
 {
     /// <summary>The attribute that a dean reports if its machine has crun.</summary>
     public const string RuntimeAttribute = "crun";

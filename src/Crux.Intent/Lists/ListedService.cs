@@ -1,17 +1,17 @@
 using System.Collections.ObjectModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
+using Crux.Contracts.Files;
+using Crux.Contracts.Instances;
+using Crux.Documents;
 using Crux.Khan;
 using Crux.Khan.Model;
-using Crux.Pastiche;
-using Crux.Picket;
-using Crux.Store.Manifests;
 using Google.Protobuf;
 
 namespace Crux.Intent.Lists;
 
 /// <summary>A statement of a list, joined with the artifact that it runs and with its manifest.</summary>
-internal sealed record ListedService
+public sealed record ListedService
 {
     private const int DigestBytes = 16;
 

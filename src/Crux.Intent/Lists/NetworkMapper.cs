@@ -1,10 +1,10 @@
+using Crux.Contracts.Instances;
 using Crux.Khan.Model;
-using Crux.Picket;
 
 namespace Crux.Intent.Lists;
 
 /// <summary>Maps what a block says about its network.</summary>
-internal static class NetworkMapper
+public static class NetworkMapper
 {
     /// <summary>The attribute that a dean reports if its launcher can make private networks.</summary>
     public const string Attribute = "private-networks";

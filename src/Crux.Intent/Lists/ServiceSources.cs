@@ -1,10 +1,10 @@
-using Crux.Store.Manifests;
+using Crux.Documents;
 
 namespace Crux.Intent.Lists;
 
 /// <summary>The signed documents that describe one version of a service; see <see cref="Release"/>.</summary>
 /// <param name="List">Null for a list that is not signed.</param>
-internal sealed record ServiceSources(Document? List, Document? Artifact = null, Document? Manifest = null)
+public sealed record ServiceSources(Document? List, Document? Artifact = null, Document? Manifest = null)
 {
     /// <summary>The manifests of the other services whose secrets it reads, in the order of their names. Each allows that.</summary>
     public IReadOnlyList<Document> Shared { get; init; } = [];

@@ -1,7 +1,7 @@
+using Crux.Documents;
 using Crux.Khan;
 using Crux.Khan.Model;
-using Crux.Node.Security;
-using Crux.Node.Systems;
+using Crux.Machines.Flock.Keys;
 using Google.Protobuf;
 
 namespace Crux.Intent.Lists;
@@ -21,7 +21,7 @@ public static class ServiceTables
     private const int MaxTableBytes = 500 << 10;
 
     /// <summary>The table for a signed list that has no errors; null if it would be too large.</summary>
-    public static ServiceTable? Sign(OperatorKey key, string flockId, byte[] signedList)
+    public static ServiceTable? Sign(P256NodeSigner signer, string flockId, byte[] signedList)
     {
         var document = new Document(signedList);
         var body = document.Parse(ListBody.Parser)!;
@@ -40,7 +40,7 @@ public static class ServiceTables
             return null;
         foreach (var (service, part) in table.Services.Zip(bodies))
         {
-            var signed = new Document(SignedDocument.Sign(key, ListFormat.Kind, flockId, part)).Signed!;
+            var signed = new Document(SignedDocument.Sign(signer, ListFormat.Kind, flockId, part)).Signed!;
             service.Signature = ByteString.CopyFrom(signed.Signature.Span);
         }
         return table.CalculateSize() <= MaxTableBytes ? table : null;

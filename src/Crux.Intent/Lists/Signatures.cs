@@ -5,7 +5,7 @@ using Crux.Machines.Flock.Authority;
 namespace Crux.Intent.Lists;
 
 /// <summary>Checks documents against a flock's present operators. Each method says why one must not be obeyed, as a clause, or returns null.</summary>
-internal sealed class Signatures(string flockId, Func<Id128, OperatorRole> roleOf, HordeBook? book = null)
+public sealed class Signatures(string flockId, Func<Id128, OperatorRole> roleOf, HordeBook? book = null)
 {
     private const string Unsigned = "it is not signed";
 

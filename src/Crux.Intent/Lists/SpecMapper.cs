@@ -1,11 +1,11 @@
+using Crux.Contracts.Instances;
 using Crux.Khan;
 using Crux.Khan.Model;
-using Crux.Picket;
 
 namespace Crux.Intent.Lists;
 
 /// <summary>Maps one statement's block to what picket runs. It sets only what the block says.</summary>
-internal sealed class SpecMapper(ManifestBinder binder)
+public sealed class SpecMapper(ManifestBinder binder)
 {
     /// <summary>The secrets that the block names.</summary>
     public SortedSet<string> Secrets { get; } = new(StringComparer.Ordinal);

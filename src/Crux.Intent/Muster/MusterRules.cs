@@ -1,8 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using Crux.Contracts.Files;
+using Crux.Documents;
 using Crux.Machines.Flock.Authority;
-using Crux.Node.Systems;
-using Crux.Pastiche;
-using Crux.Pastiche.Archives;
 using Google.Protobuf;
 
 namespace Crux.Intent.Muster;
@@ -103,5 +102,5 @@ public static class MusterRules
         && InstanceName.TryParse(record.Instance, out var name, out _) && name.ToString() == record.Instance && name.Api == record.Api
         && record.Files.Prepend(record.Checksum).All(text => Checksum.TryParse(text, out var sum, out _) && sum.ToString() == text)
         && record.SizeBytes >= 0
-        && record.Exec.Length > 0 && ArtifactTree.Normalize(record.Exec) == record.Exec;
+        && record.Exec.Length > 0 && ArtifactPath.Normalize(record.Exec) == record.Exec;
 }

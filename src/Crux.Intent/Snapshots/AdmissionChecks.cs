@@ -4,7 +4,7 @@ using static Crux.Intent.Hordes.AdmissionRules;
 namespace Crux.Intent.Snapshots;
 
 /// <summary>Holds one service against the rules of its horde.</summary>
-internal static class AdmissionChecks
+public static class AdmissionChecks
 {
     /// <summary>The rules that a service breaks by itself.</summary>
     /// <param name="signatures">With the hordes of <paramref name="intent"/>.</param>

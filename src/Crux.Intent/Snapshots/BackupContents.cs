@@ -1,14 +1,12 @@
-using Crux.Store;
-using Crux.Store.Wire;
+using Crux.Contracts.Info;
 using Google.Protobuf;
 
 namespace Crux.Intent.Snapshots;
 
 /// <summary>What a backup of group info asks for, to be compared with what runs before it is restored.</summary>
-public sealed class BackupContents(Backup backup)
+public sealed class BackupContents(InfoListing backup)
 {
-    private readonly IntentSnapshot _intent = IntentSnapshot.Of(
-        new InfoListing([.. backup.Items.Select(item => new InfoEntry(item.Key, item.Value.Memory, item.Revision))], backup.Revision));
+    private readonly IntentSnapshot _intent = IntentSnapshot.Of(backup);
 
     /// <summary>The full names of its services and jobs.</summary>
     public IEnumerable<string> Services => _intent.Services.Select(service => service.Name);
@@ -31,12 +29,7 @@ public sealed class BackupContents(Backup backup)
         var record => record.IsBackwards ? record.Current.From : record.Current.To,
     };
 
-    /// <summary>Adds the record that keeps proctor from acting on a restored store until an operator releases it.</summary>
-    public static void AddHold(Backup backup, long nowUnixMs)
-    {
-        var hold = new HoldRecord { Version = 1, Cause = HoldCause.Restore, SinceUnixMs = nowUnixMs };
-        if (backup.Items.FirstOrDefault(item => item.Key == IntentKeys.StoreHold) is { } earlier)
-            backup.Items.Remove(earlier);
-        backup.Items.Add(new Item { Key = IntentKeys.StoreHold, Value = hold.ToByteString(), Revision = 1 });
-    }
+    /// <summary>The record that keeps proctor from acting on a restored store until an operator releases it.</summary>
+    public static (string Key, ByteString Value) CreateHold(long nowUnixMs) =>
+        (IntentKeys.StoreHold, new HoldRecord { Version = 1, Cause = HoldCause.Restore, SinceUnixMs = nowUnixMs }.ToByteString());
 }

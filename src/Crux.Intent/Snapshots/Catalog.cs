@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
+using Crux.Contracts.Info;
+using Crux.Contracts.Instances;
+using Crux.Documents;
 using Crux.Intent.Lists;
-using Crux.Picket;
-using Crux.Store;
-using Crux.Store.Manifests;
 
 namespace Crux.Intent.Snapshots;
 
 /// <summary>The versions of every service at one revision of group info. Immutable.</summary>
-internal sealed record Catalog
+public sealed record Catalog
 {
     /// <summary>Whether two lists run a service of the same name, which only a damaged store has.</summary>
     private readonly bool _hasRepeatedNames;

@@ -7,7 +7,7 @@ namespace Crux.Intent.Snapshots;
 /// The checks of a list that concern only what it changes, so that what runs already keeps running.
 /// <c>crux plan</c> and <c>crux apply</c> both use them.
 /// </summary>
-internal static class ChangeRules
+public static class ChangeRules
 {
     private const int MaxNamed = 10;
 

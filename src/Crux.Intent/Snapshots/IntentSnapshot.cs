@@ -1,19 +1,18 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
+using Crux.Contracts.Info;
+using Crux.Contracts.Instances;
+using Crux.Documents;
 using Crux.Intent.Hordes;
 using Crux.Intent.Lists;
-using Crux.Picket;
-using Crux.Store;
-using Crux.Store.Manifests;
-using Crux.Store.Recovery;
 using Google.Protobuf;
 
 namespace Crux.Intent.Snapshots;
 
 /// <summary>What operators have asked for, at one revision of group info. Immutable.</summary>
 /// <remarks>Nobody changes a record. One that can't be parsed is empty, and so has no known version.</remarks>
-internal sealed record IntentSnapshot
+public sealed record IntentSnapshot
 {
     public long Revision { get; init; }
 
@@ -93,7 +92,7 @@ internal sealed record IntentSnapshot
     public long Rebalance => RevisionOf(IntentKeys.Rebalance);
 
     /// <summary>0 for a flock's first store, and higher after each restore.</summary>
-    public long Generation => RestoreOrders.GenerationOf(Revision);
+    public long Generation => Generations.GenerationOf(Revision);
 
     /// <summary>
     /// As the lists alone describe them; <see cref="Catalog"/> has what runs.
@@ -115,7 +114,7 @@ internal sealed record IntentSnapshot
     public long RevisionOf(string key) => Entries.GetValueOrDefault(key)?.Revision ?? 0;
 
     /// <summary>Whether a key came from a backup, and has not been written since.</summary>
-    public bool IsRestored(string key) => RevisionOf(key) is > 0 and var revision && revision < RestoreOrders.FirstRevisionOf(Generation);
+    public bool IsRestored(string key) => RevisionOf(key) is > 0 and var revision && revision < Generations.FirstRevisionOf(Generation);
 
     /// <summary>Whether a service was restarted after an instance was assigned.</summary>
     /// <param name="known">The revision of the last restart at that time, which may be that of another store.</param>

@@ -1,12 +1,12 @@
+using Crux.Contracts.Info;
 using Crux.Intent.Lists;
 using Crux.Khan.Model;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Intent.Snapshots;
 
 /// <summary>Decides what applying or deleting a list writes to group info.</summary>
-internal sealed class ListChange
+public sealed class ListChange
 {
     /// <summary>Layers that one change releases, and restart marks that it deletes. Further layers stay until 'crux files rm'.</summary>
     private const int MaxCleanups = 100;

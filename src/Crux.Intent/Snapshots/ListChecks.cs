@@ -4,7 +4,7 @@ using Crux.Khan.Model;
 namespace Crux.Intent.Snapshots;
 
 /// <summary>The checks of a list that need the other lists and the manifests.</summary>
-internal static class ListChecks
+public static class ListChecks
 {
     /// <summary>Why <paramref name="list"/> can't be applied with the manifests and the other lists; null if it can.</summary>
     public static string? FindConflict(this IntentSnapshot intent, AppliedList list)

@@ -4,7 +4,7 @@ using Crux.Khan.Model;
 namespace Crux.Intent.Snapshots;
 
 /// <summary>What a service's mounts have to do with the other services of its list.</summary>
-internal static class ListMounts
+public static class ListMounts
 {
     /// <summary>Its own mounts, and those of its sidecars, which run wherever it does.</summary>
     public static IReadOnlyList<MountLine> MountsOf(this IntentSnapshot intent, ListedService service)

@@ -1,7 +1,7 @@
 namespace Crux.Intent.Snapshots;
 
 /// <summary>What follows from a <see cref="RolloutRecord"/>, and the changes that an operator can make to one.</summary>
-internal static class RolloutRecords
+public static class RolloutRecords
 {
     /// <summary>Earlier reverts are forgotten.</summary>
     private const int MaxReverted = 8;

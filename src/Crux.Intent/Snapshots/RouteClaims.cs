@@ -5,7 +5,7 @@ using Crux.Khan.Model;
 namespace Crux.Intent.Snapshots;
 
 /// <summary>Which service has which route. A route belongs to one service, and a host name to one horde.</summary>
-internal sealed class RouteClaims
+public sealed class RouteClaims
 {
     private readonly Dictionary<(string Host, string Path), string> _routes = [];
 

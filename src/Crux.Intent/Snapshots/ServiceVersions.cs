@@ -8,7 +8,7 @@ namespace Crux.Intent.Snapshots;
 /// <param name="Record">Null until proctor has written one.</param>
 /// <param name="Effective">Null if it can't be read. The service's instances are then left alone.</param>
 /// <param name="Previous">The way back; null if there is none.</param>
-internal sealed record ServiceVersions(
+public sealed record ServiceVersions(
     ListedService Listed, ListedService Requested, RolloutRecord? Record, ListedService? Effective, ListedService? Previous)
 {
     public string Name => Requested.Name;

@@ -1,11 +1,11 @@
+using Crux.Contracts.Info;
 using Crux.Intent.Lists;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Intent.Snapshots;
 
 /// <summary>What follows from a <see cref="StopOrder"/>.</summary>
-internal static class StopOrderRules
+public static class StopOrderRules
 {
     public const uint Version = 1;
 

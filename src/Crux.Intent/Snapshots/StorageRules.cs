@@ -1,11 +1,11 @@
+using Crux.Contracts.Instances;
 using Crux.Intent.Lists;
 using Crux.Khan.Model;
-using Crux.Picket;
 
 namespace Crux.Intent.Snapshots;
 
 /// <summary>Finds the changes of a service that would start it on other data than it has, or give that data a second writer.</summary>
-internal sealed class StorageRules(IntentSnapshot intent, AppliedList list)
+public sealed class StorageRules(IntentSnapshot intent, AppliedList list)
 {
     private const string SwitchAdvice = $"Undo that change, or add {Objection.SwitchVolumes}; the present data is kept either way.";
 

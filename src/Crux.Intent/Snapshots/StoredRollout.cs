@@ -1,11 +1,11 @@
-using Crux.Store;
+using Crux.Contracts.Info;
 using Google.Protobuf;
 
 namespace Crux.Intent.Snapshots;
 
 /// <summary>A service's record as group info holds it. Nobody changes <paramref name="Record"/>; a change is made on a clone.</summary>
 /// <param name="Record">Null if this daemon can't read it.</param>
-internal sealed record StoredRollout(RolloutRecord? Record, long Revision)
+public sealed record StoredRollout(RolloutRecord? Record, long Revision)
 {
     public const uint Version = 1;
 

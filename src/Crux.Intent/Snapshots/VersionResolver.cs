@@ -4,7 +4,7 @@ namespace Crux.Intent.Snapshots;
 
 /// <summary>Finds what is asked of one service and what should run, from its list, its update, its manifest and its rollout.</summary>
 /// <param name="signatures">With the hordes of <paramref name="intent"/>.</param>
-internal sealed class VersionResolver(IntentSnapshot intent, Signatures signatures)
+public sealed class VersionResolver(IntentSnapshot intent, Signatures signatures)
 {
     private ILookup<(string Horde, string Api), Document> Published => field ??= intent.Published.Values
         .Where(document => document.Published is not null)

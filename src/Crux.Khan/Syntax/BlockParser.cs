@@ -5,7 +5,7 @@ namespace Crux.Khan.Syntax;
 
 /// <summary>Reads one <c>{ … }</c> block.</summary>
 /// <param name="head">What the statement's first line has said.</param>
-internal sealed class BlockParser(TokenReader tokens, ProgramSettings head)
+public sealed class BlockParser(TokenReader tokens, ProgramSettings head)
 {
     private const int MaxVariables = 256, MaxCores = 1_024, MaxRetries = 1_000;
     private const long MinMemoryBytes = 4 << 20;

@@ -3,7 +3,7 @@ using Crux.Khan.Model;
 namespace Crux.Khan.Syntax;
 
 /// <summary>Reads the settings of one block that only a container can have.</summary>
-internal sealed class ContainerParser(TokenReader tokens)
+public sealed class ContainerParser(TokenReader tokens)
 {
     private const int MaxOfAKind = 32, MaxUserNameLength = 32, MaxId = 65_535;
     private const long MinSizeBytes = 4096;

@@ -1,7 +1,7 @@
 namespace Crux.Khan.Syntax;
 
 /// <summary>Splits text into tokens. It never fails: the parser reports what it can't use.</summary>
-internal static class Lexer
+public static class Lexer
 {
     public static List<Token> Split(string text)
     {

@@ -1,7 +1,7 @@
 namespace Crux.Khan.Syntax;
 
 /// <summary>Abandons the line that is being read. <see cref="TokenReader.ReadLine"/> records the error and goes on.</summary>
-internal sealed class SyntaxException(Token at, string message, string suggestion) : Exception(message)
+public sealed class SyntaxException(Token at, string message, string suggestion) : Exception(message)
 {
     public Token At => at;
 

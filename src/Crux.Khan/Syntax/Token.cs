@@ -1,7 +1,7 @@
 namespace Crux.Khan.Syntax;
 
 /// <summary>A piece of the source, exactly as written. Line and column count from 1.</summary>
-internal sealed record Token(TokenKind Kind, string Text, int Line, int Column)
+public sealed record Token(TokenKind Kind, string Text, int Line, int Column)
 {
     private const int MaxQuoted = 40;
 

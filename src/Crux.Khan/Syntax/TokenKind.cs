@@ -1,6 +1,6 @@
 namespace Crux.Khan.Syntax;
 
-internal enum TokenKind
+public enum TokenKind
 {
     Word,
 

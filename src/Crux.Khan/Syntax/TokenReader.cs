@@ -1,7 +1,7 @@
 namespace Crux.Khan.Syntax;
 
 /// <summary>The parsers' position in the tokens, and the errors found so far.</summary>
-internal sealed class TokenReader(List<Token> all)
+public sealed class TokenReader(List<Token> all)
 {
     private readonly List<Token> _tokens =
         all.Exists(token => token.Kind == TokenKind.Comment) ? all.FindAll(token => token.Kind != TokenKind.Comment) : all;

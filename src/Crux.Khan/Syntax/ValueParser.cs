@@ -5,7 +5,7 @@ using Crux.Khan.Model;
 namespace Crux.Khan.Syntax;
 
 /// <summary>Reads names, numbers, sizes, durations and strings.</summary>
-internal sealed class ValueParser(TokenReader tokens)
+public sealed class ValueParser(TokenReader tokens)
 {
     private const long MaxSizeBytes = 1L << 50;
 

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Crux.Contracts.Instances;
 using Crux.Node.Systems;
 using Crux.Picket;
 

@@ -1,4 +1,4 @@
-using Crux.Node.Security;
+using Crux.Plumbing;
 using Google.Protobuf;
 
 namespace Crux.Monitoring.Events;

@@ -1,6 +1,5 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
-using Crux.Picket;
-using Crux.Picket.Kernel;
 
 namespace Crux.Monitoring.Events;
 

@@ -1,5 +1,5 @@
+using Crux.Documents;
 using Crux.Intent;
-using Crux.Node.Systems;
 using Crux.Placement;
 using Grpc.Core;
 using Grpc.Core.Interceptors;

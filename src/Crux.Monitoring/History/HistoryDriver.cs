@@ -1,8 +1,8 @@
 using System.Threading.Channels;
 using Crux.Machines.Registry;
-using Crux.Node.Security;
 using Crux.Node.Systems;
 using Crux.Picket;
+using Crux.Plumbing;
 using Google.Protobuf;
 
 namespace Crux.Monitoring.History;

@@ -1,10 +1,12 @@
 using System.Diagnostics.Metrics;
+using Crux.Contracts.Instances;
 using Crux.Intent;
+using Crux.Linux;
 using Crux.Monitoring.Surveys;
 using Crux.Node.Systems;
-using Crux.Pastiche;
+using Crux.Pastiche.Hosting;
 using Crux.Picket;
-using Crux.Picket.Kernel;
+using Crux.Picket.Hosting;
 using Crux.Scheduling;
 using Crux.Scheduling.Rollouts;
 using Crux.Store;

@@ -1,7 +1,8 @@
+using Crux.Contracts.Instances;
+using Crux.Launcher.Disks;
 using Crux.Monitoring.Surveys;
 using Crux.Node.Systems;
 using Crux.Picket;
-using Crux.Picket.Disks;
 using Grpc.Core;
 
 namespace Crux.Monitoring.Usage;

@@ -6,6 +6,7 @@ using Crux.Node.Confab;
 using Crux.Node.Flock;
 using Crux.Node.Groups;
 using Crux.Node.Security;
+using Crux.Plumbing;
 using Crux.Services.Operator;
 using Crux.Services.Trust;
 using Microsoft.Extensions.Logging;

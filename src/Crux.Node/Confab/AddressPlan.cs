@@ -1,4 +1,5 @@
 using System.Net;
+using Crux.Linux;
 using Crux.Machines.Flock;
 using Crux.Services.Operator;
 

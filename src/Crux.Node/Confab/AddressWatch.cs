@@ -1,3 +1,5 @@
+using Crux.Linux;
+
 namespace Crux.Node.Confab;
 
 /// <summary>Watches whether the machine still has the address that its node was opened at, and whether that was a stopgap.</summary>

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Crux.Linux;
 
 namespace Crux.Node.Confab;
 

@@ -1,5 +1,6 @@
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using Crux.Linux;
 
 namespace Crux.Node.Confab;
 

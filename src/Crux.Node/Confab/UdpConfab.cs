@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Crux.Linux;
 using Crux.Services.Operator;
 
 namespace Crux.Node.Confab;
@@ -30,12 +31,12 @@ public sealed class UdpConfab : IConfab
 
     private readonly UdpLane _members;
     private readonly UdpLane _guesses;
-    private readonly SocketWatch _watch;
+    private readonly SocketPoller _watch;
     private long _datagramsSent, _bytesSent, _datagramsReceived, _bytesReceived, _droppedOutbound;
     private bool _guessesFirst;
 
     private UdpConfab(UdpLane members, UdpLane guesses, NetAddress address, IReadOnlyList<AddressRange> neighbourhood) =>
-        (_members, _guesses, _watch, Address, Neighbourhood) = (members, guesses, new SocketWatch(members.Handle, guesses.Handle), address, neighbourhood);
+        (_members, _guesses, _watch, Address, Neighbourhood) = (members, guesses, new SocketPoller(members.Handle, guesses.Handle), address, neighbourhood);
 
     /// <inheritdoc/>
     public NetAddress Address { get; }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Crux.Linux;
 
 namespace Crux.Node.Confab;
 
@@ -75,7 +76,7 @@ internal sealed class UdpLane : IDisposable
         }
     }
 
-    /// <summary>Reads where <see cref="SocketWatch"/> has seen something; to find nothing costs an exception.</summary>
+    /// <summary>Reads where <see cref="SocketPoller"/> has seen something; to find nothing costs an exception.</summary>
     public bool TryReceive(Span<byte> buffer, out NetAddress from, out int length)
     {
         (from, length) = (default, 0);

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Numerics;
 using Crux.Machines.Flock.Durable;
 using Crux.Node.Security;
+using Crux.Plumbing;
 
 namespace Crux.Node.Flock;
 

@@ -1,4 +1,5 @@
-using Crux.Node.Security;
+using Crux.Linux;
+using Crux.Plumbing;
 
 namespace Crux.Node.Flock;
 

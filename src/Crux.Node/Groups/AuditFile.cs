@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
+using Crux.Linux;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Flock;
-using Crux.Node.Security;
+using Crux.Plumbing;
 using Crux.Services.Trust;
 
 namespace Crux.Node.Groups;

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using Crux.Node.Flock;
-using Crux.Node.Security;
+using Crux.Plumbing;
 using Crux.Services.Trust;
 
 namespace Crux.Node.Groups;

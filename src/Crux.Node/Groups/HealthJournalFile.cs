@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
+using Crux.Linux;
 using Crux.Node.Flock;
-using Crux.Node.Security;
+using Crux.Plumbing;
 using Crux.Services.Health;
 using Microsoft.Win32.SafeHandles;
 

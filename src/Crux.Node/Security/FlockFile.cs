@@ -1,6 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
+using Crux.Documents;
+using Crux.Plumbing;
 
 namespace Crux.Node.Security;
 
@@ -96,7 +98,7 @@ public sealed class FlockFile
         }
         if (!TryDecode(parts, SecretKey, out var secret) || secret.Length != SecretBytes)
             throw Damaged(path, $"its secret is not {SecretBytes} bytes in base64");
-        if (!TryDecode(parts, OperatorKeyKey, out var operatorKey) || !OperatorKey.IsPublicKey(operatorKey))
+        if (!TryDecode(parts, OperatorKeyKey, out var operatorKey) || !P256Keys.IsPublicKey(operatorKey))
             throw Damaged(path, "its operator line is not a P-256 public key in base64");
         var file = new FlockFile(secret, operatorKey);
         if (!parts.TryGetValue(CheckKey, out var check) || check != file.Check())

@@ -1,3 +1,4 @@
+using Crux.Linux;
 using Crux.Node.Systems;
 using Crux.Services;
 using Grpc.Core;
@@ -8,7 +9,7 @@ namespace Crux.Node.Security;
 internal sealed class InstanceNames(InstanceUsers instances, ILocalNames others) : ILocalNames
 {
     public string? FindProblem(ServerCallContext context, string name) =>
-        context.GetHttpContext().Features.Get<PeerProcess>() is { } process && InstanceUsers.IsInstance(process.User)
+        context.GetHttpContext().Features.Get<PeerProcess>() is { } process && ReservedUsers.IsInstance(process.User)
             && !name.StartsWith(ILocalNames.ReservedPrefix, StringComparison.Ordinal)
             ? instances.FindProblem(process.User, name)
             : others.FindProblem(context, name);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using Crux.Node.Flock;
+using Crux.Plumbing;
 using Crux.Services.Reeve;
 
 namespace Crux.Node.Security;

@@ -1,3 +1,5 @@
+using Crux.Linux;
+using Crux.Plumbing;
 using Crux.Services;
 using Grpc.Core;
 

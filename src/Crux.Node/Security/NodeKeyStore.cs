@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
+using Crux.Linux;
+using Crux.Plumbing;
 
 namespace Crux.Node.Security;
 

@@ -1,7 +1,8 @@
 using System.Globalization;
+using Crux.Contracts;
+using Crux.Linux;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
-using Crux.Services;
 using Crux.Services.Hordes;
 using Crux.Services.Operator;
 using Google.Protobuf.Reflection;
@@ -99,7 +100,7 @@ internal sealed class OperatorGate(
     private bool TryNoteHorde(HttpContext context, OperatorSession? session, bool isGuest)
     {
         var horde = board.Hordes is not null && context.Request.Headers[HordeNames.Header].ToString() is var named && named != Flock ? named : "";
-        if (context.Features.Get<PeerProcess>() is { User: var user } && InstanceUsers.IsInstance(user))
+        if (context.Features.Get<PeerProcess>() is { User: var user } && ReservedUsers.IsInstance(user))
             context.Features.Set(new CallerHorde(horde, () => Instances.HordeOf(user)) { IsConfined = () => Instances.IsConfined(user) });
         else if (horde.Length > 0 || isGuest)
             context.Features.Set(new CallerHorde(horde) { Key = session?.Key, IsGuest = isGuest });
@@ -118,7 +119,7 @@ internal sealed class OperatorGate(
     private (string Who, OperatorRole Role) Local(HttpContext context)
     {
         var user = context.Features.Get<PeerProcess>()?.User ?? uint.MaxValue;
-        if (InstanceUsers.IsInstance(user))
+        if (ReservedUsers.IsInstance(user))
             return ($"User {user}, an instance,", OperatorRole.None);
         return ($"User {user} of this machine", SecretFile.Trusts(user, Posix.EffectiveUser) ? rootRole : groupRole);
     }

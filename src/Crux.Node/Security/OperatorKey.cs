@@ -1,9 +1,11 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Crux.Documents;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Keys;
 using Crux.Machines.Trust;
+using Crux.Plumbing;
 using Crux.Protos;
 
 namespace Crux.Node.Security;
@@ -83,26 +85,10 @@ public sealed class OperatorKey : IDisposable
     public static byte[] ReadPublic(string path)
     {
         var text = File.ReadAllText(path);
-        if (PemEncoding.TryFind(text, out var fields) && text[fields.Label] == "PUBLIC KEY" && Convert.FromBase64String(text[fields.Base64Data]) is var key && IsPublicKey(key))
+        if (PemEncoding.TryFind(text, out var fields) && text[fields.Label] == "PUBLIC KEY" && Convert.FromBase64String(text[fields.Base64Data]) is var key && P256Keys.IsPublicKey(key))
             return key;
         throw new FormatException(
             $"{path} holds no operator's public key: a P-256 public key in PEM is needed. Give the NAME.operator.pub file that 'crux operator key NAME' made; the NAME.operator beside it is secret, and stays where it is.");
-    }
-
-    /// <summary>Whether the bytes are a P-256 SubjectPublicKeyInfo.</summary>
-    public static bool IsPublicKey(ReadOnlySpan<byte> subjectPublicKeyInfo)
-    {
-        using var key = ECDsa.Create();
-        try
-        {
-            key.ImportSubjectPublicKeyInfo(subjectPublicKeyInfo, out var read);
-            return read == subjectPublicKeyInfo.Length && EcKeyFile.IsP256(key);
-        }
-        // A curve that nobody knows is not a cryptographic error to the framework.
-        catch (Exception problem) when (problem is CryptographicException or PlatformNotSupportedException)
-        {
-            return false;
-        }
     }
 
     /// <inheritdoc/>

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using Crux.Contracts;
 using Crux.Node.Confab;
 using Crux.Services;
 using Grpc.Core;

@@ -1,4 +1,4 @@
-using Crux.Services;
+using Crux.Contracts;
 using Microsoft.AspNetCore.Connections;
 
 namespace Crux.Node.Security;

@@ -1,4 +1,6 @@
 using System.Text;
+using Crux.Linux;
+using Crux.Plumbing;
 
 namespace Crux.Node.Security;
 

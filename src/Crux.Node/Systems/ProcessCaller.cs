@@ -1,3 +1,4 @@
+using Crux.Linux;
 using Crux.Node.Security;
 using Grpc.Core;
 
@@ -8,5 +9,5 @@ public static class ProcessCaller
 {
     /// <summary>Whether it runs as an instance, as root or as the daemon's user, and is not merely in the socket's group.</summary>
     public static bool IsInstanceOrOwner(ServerCallContext context) =>
-        context.GetHttpContext().Features.Get<PeerProcess>() is { User: var user } && (InstanceUsers.IsInstance(user) || SecretFile.Trusts(user, Posix.EffectiveUser));
+        context.GetHttpContext().Features.Get<PeerProcess>() is { User: var user } && (ReservedUsers.IsInstance(user) || SecretFile.Trusts(user, Posix.EffectiveUser));
 }

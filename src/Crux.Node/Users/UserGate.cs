@@ -1,3 +1,4 @@
+using Crux.Linux;
 using Crux.Listening;
 using Crux.Node.Security;
 using Crux.Services;

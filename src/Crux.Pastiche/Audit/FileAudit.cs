@@ -1,3 +1,4 @@
+using Crux.Contracts.Files;
 using Crux.Pastiche.Holders;
 using Crux.Pastiche.Transfers;
 using Crux.Services;

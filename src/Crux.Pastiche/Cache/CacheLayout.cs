@@ -1,3 +1,5 @@
+using Crux.Contracts.Files;
+
 namespace Crux.Pastiche.Cache;
 
 /// <summary>The paths below pastiche's folder. Every file is named by the digits of a checksum.</summary>

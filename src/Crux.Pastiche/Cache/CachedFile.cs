@@ -1,3 +1,5 @@
+using Crux.Contracts.Files;
+
 namespace Crux.Pastiche.Cache;
 
 /// <summary>One copy in the cache. A copy that replaces a damaged one is another object.</summary>

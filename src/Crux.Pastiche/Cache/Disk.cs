@@ -1,11 +1,10 @@
-using System.Runtime.InteropServices;
-using Crux.Node.Security;
+using Crux.Linux;
 using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Pastiche.Cache;
 
 /// <summary>The file operations that large files need.</summary>
-internal static partial class Disk
+internal static class Disk
 {
     private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
@@ -85,7 +84,7 @@ internal static partial class Disk
     {
         RandomAccess.Write(file, bytes, offset);
         if ((offset + bytes.Length) / WritebackBytes > offset / WritebackBytes)
-            _ = SyncFileRange(file, 0, 0, StartWriting);
+            _ = DiskSyscalls.SyncFileRange(file, 0, 0, StartWriting);
     }
 
     public static void TryDelete(string path)
@@ -124,7 +123,4 @@ internal static partial class Disk
         });
         return done.Task;
     }
-
-    [LibraryImport("libc", EntryPoint = "sync_file_range")]
-    private static partial int SyncFileRange(SafeFileHandle file, long offset, long count, uint flags);
 }

@@ -1,3 +1,4 @@
+using Crux.Contracts.Files;
 using Crux.Pastiche.Holders;
 using Grpc.Core;
 using static Crux.Pastiche.Cache.EvictionPlan;

@@ -1,4 +1,6 @@
-using Crux.Node.Security;
+using Crux.Contracts.Files;
+using Crux.Linux;
+using Crux.Plumbing;
 using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Pastiche.Cache;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Security.Cryptography;
+using Crux.Contracts.Files;
 using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Pastiche.Cache;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
-using Crux.Node.Security;
+using Crux.Contracts.Files;
+using Crux.Linux;
 
 namespace Crux.Pastiche.Cache;
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Hashing;
+using Crux.Contracts.Files;
 
 namespace Crux.Pastiche.Cache;
 

@@ -1,3 +1,5 @@
+using Crux.Contracts.Files;
+
 namespace Crux.Pastiche.Cache;
 
 /// <summary>The piece tables and checks of the copies on this node's disk. A file of one piece needs neither.</summary>

@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
-using Crux.Node.Security;
+using Crux.Contracts.Files;
+using Crux.Linux;
+using Crux.Plumbing;
 
 namespace Crux.Pastiche.Cache;
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Security.Cryptography;
+using Crux.Contracts.Files;
 
 namespace Crux.Pastiche.Cache;
 

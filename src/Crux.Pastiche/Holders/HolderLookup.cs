@@ -1,8 +1,11 @@
+using Crux.Contracts.Files;
+
 namespace Crux.Pastiche.Holders;
 
 /// <summary>Finds the holders of files: from the leader's table, and by asking members directly.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class HolderLookup(HolderTable table, InventoryDriver inventory, FileNetwork network)
+/// <param name="describeOwn">What this node holds of some files, or of all if none is named.</param>
+internal sealed class HolderLookup(HolderTable table, Func<IReadOnlyCollection<Checksum>, Inventory> describeOwn, FileNetwork network)
 {
     /// <summary>Members asked directly in one look-up. A larger flock is sampled at random.</summary>
     private const int MaxAsked = 16;
@@ -48,7 +51,7 @@ internal sealed class HolderLookup(HolderTable table, InventoryDriver inventory,
         var fromLeader = AskLeaderAsync(only, cancellationToken);
         var answers = await Task.WhenAll(peers.Select(peer =>
             network.TryCallAsync(FileNetwork.HolderOf(peer), limit ?? AnswerLimit, (client, options) => client.HoldingsAsync(RequestFor(only), options), cancellationToken)));
-        var inventories = new Dictionary<NodeId, Inventory> { [view.Self] = inventory.Describe(only) };
+        var inventories = new Dictionary<NodeId, Inventory> { [view.Self] = describeOwn(only) };
         foreach (var (peer, answer) in peers.Zip(answers))
         {
             if (answer is not null)
@@ -67,7 +70,7 @@ internal sealed class HolderLookup(HolderTable table, InventoryDriver inventory,
             return null;
         var request = RequestFor(files);
         var answers = await Task.WhenAll(FileNetwork.LiveMembers(view).Select(async member => member.Id == view.Self
-            ? inventory.Describe(files)
+            ? describeOwn(files)
             : await network.TryCallAsync(FileNetwork.HolderOf(member), limit, (peer, options) => peer.HoldingsAsync(request, options), cancellationToken)));
         return Array.Exists(answers, answer => answer is null) ? null
             : [.. files.IntersectBy(answers.SelectMany(answer => answer!.Files).Select(file => file.Checksum), sum => sum.ToString())];

@@ -1,3 +1,6 @@
+using Crux.Contracts.Files;
+using Crux.Plumbing;
+
 namespace Crux.Pastiche.Holders;
 
 /// <summary>Who holds what, built from the nodes' inventories. It is never stored: a new leader starts with an empty table.</summary>

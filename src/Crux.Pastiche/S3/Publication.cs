@@ -1,4 +1,5 @@
-using Crux.Store;
+using Crux.Contracts.Files;
+using Crux.Contracts.Info;
 
 namespace Crux.Pastiche.S3;
 

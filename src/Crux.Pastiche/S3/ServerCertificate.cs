@@ -1,8 +1,8 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Crux.Linux;
 using Crux.Node;
-using Crux.Node.Security;
 
 namespace Crux.Pastiche.S3;
 

@@ -1,3 +1,5 @@
+using Crux.Contracts.Files;
+
 namespace Crux.Pastiche.Swarm;
 
 /// <summary>Names the nodes that sent wrong bytes, in the log and in <c>crux status</c>.</summary>

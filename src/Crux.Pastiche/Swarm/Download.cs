@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net;
+using Crux.Contracts.Files;
 using Crux.Pastiche.Cache;
 using Google.Protobuf;
 

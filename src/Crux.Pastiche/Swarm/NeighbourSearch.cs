@@ -1,3 +1,5 @@
+using Crux.Contracts.Files;
+
 namespace Crux.Pastiche.Swarm;
 
 /// <summary>Finds neighbours for a download: from the leader at the start, and by every other means while it stalls.</summary>

@@ -1,3 +1,5 @@
+using Crux.Plumbing;
+
 namespace Crux.Pastiche.Swarm;
 
 /// <summary>The neighbours of one download: a running exchange with each, and why others were dropped.</summary>

@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.Collections;
 using System.Security.Cryptography;
+using Crux.Contracts.Files;
 using Crux.Pastiche.Cache;
+using Crux.Plumbing;
 using Microsoft.Win32.SafeHandles;
 
 namespace Crux.Pastiche.Swarm;

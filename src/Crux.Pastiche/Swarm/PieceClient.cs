@@ -1,14 +1,17 @@
 using System.Buffers.Binary;
 using System.Net;
+using Crux.Contracts.Files;
 using Crux.Pastiche.Cache;
 using Crux.Services;
 
 namespace Crux.Pastiche.Swarm;
 
-/// <summary>Makes the HTTP requests that <see cref="PieceServer"/> answers.</summary>
+/// <summary>Makes the HTTP requests that <c>PieceServer</c> answers.</summary>
 /// <remarks>Thread-safe. A malformed answer is an <see cref="InvalidDataException"/>.</remarks>
 internal sealed class PieceClient(IPeers peers, RateLimit rate) : IDisposable
 {
+    public const string Prefix = "/pastiche/v1";
+
     /// <summary>Connections to one node; further requests wait. A node takes 16 from another, for all systems.</summary>
     private const int MaxConnections = 8;
 
@@ -80,7 +83,7 @@ internal sealed class PieceClient(IPeers peers, RateLimit rate) : IDisposable
 
     private async Task<HttpResponseMessage> SendAsync(Member member, Checksum sum, string resource, CancellationToken cancellationToken)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://n{member.Id}-{member.Incarnation}{PieceServer.Prefix}/{sum.Hex}/{resource}");
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://n{member.Id}-{member.Incarnation}{Prefix}/{sum.Hex}/{resource}");
         request.Options.Set(Target, member);
         return await _http.Value.SendAsync(request, cancellationToken);
     }

@@ -1,3 +1,4 @@
+using Crux.Contracts.Files;
 using Crux.Pastiche.Cache;
 using Crux.Pastiche.Transfers;
 

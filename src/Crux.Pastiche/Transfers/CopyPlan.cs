@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using Crux.Contracts.Files;
 
 namespace Crux.Pastiche.Transfers;
 

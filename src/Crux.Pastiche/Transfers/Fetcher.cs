@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Crux.Contracts.Files;
 using Crux.Pastiche.Cache;
 using Crux.Pastiche.Swarm;
 using Google.Protobuf;

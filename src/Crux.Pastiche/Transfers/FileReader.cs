@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
+using Crux.Contracts.Files;
 using Crux.Pastiche.Cache;
 using Microsoft.Win32.SafeHandles;
 

@@ -1,3 +1,5 @@
+using Crux.Contracts.Files;
+
 namespace Crux.Pastiche.Transfers;
 
 /// <summary>Where the content of a put goes: into this node's cache, or to another node. Unless it is stored, it leaves nothing behind.</summary>

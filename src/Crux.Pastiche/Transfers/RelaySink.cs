@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Crux.Contracts.Files;
 using Crux.Pastiche.Cache;
 using Crux.Pastiche.Holders;
 using Google.Protobuf;

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Crux.Contracts.Files;
 using Crux.Pastiche.Holders;
 using Grpc.Core;
 

@@ -1,4 +1,6 @@
+using Crux.Contracts.Files;
 using Crux.Pastiche.Holders;
+using Crux.Plumbing;
 using Crux.Services;
 
 namespace Crux.Pastiche.Transfers;

@@ -1,3 +1,4 @@
+using Crux.Contracts.Files;
 using Crux.Pastiche.Holders;
 using Google.Protobuf;
 using Grpc.Core;

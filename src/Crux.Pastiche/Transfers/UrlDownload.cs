@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Crux.Contracts.Files;
 using Crux.Pastiche.Cache;
 
 namespace Crux.Pastiche.Transfers;

@@ -1,7 +1,8 @@
 using System.Net;
-using Crux.Picket.Linux;
-using Crux.Picket.Networks;
-using Crux.Picket.Protocol;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Networks;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
 
 namespace Crux.Picket.Checks;
 

@@ -1,3 +1,5 @@
+using Crux.Contracts.Instances;
+
 namespace Crux.Picket.Discovery;
 
 /// <summary>Decides when an instance's files get new addresses. It does no IO.</summary>

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
 using Crux.Machines.Registry;
 using Crux.Node.Systems;
-using Crux.Picket.Linux;
-using Crux.Picket.Protocol;
+using Crux.Picket.Tracking;
 using Crux.Services.Hordes;
 
 namespace Crux.Picket.Discovery;

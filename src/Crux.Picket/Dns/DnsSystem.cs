@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using Crux.Gateway;
 using Crux.Node;
 using Crux.Node.Bootstrap;
 using Crux.Node.Systems;
-using Crux.Picket.Proxy;
 
 namespace Crux.Picket.Dns;
 

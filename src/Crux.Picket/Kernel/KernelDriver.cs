@@ -1,4 +1,6 @@
-using Crux.Picket.Linux;
+using Crux.Contracts.Instances;
+using Crux.Linux;
+using Crux.Picket.Tracking;
 
 namespace Crux.Picket.Kernel;
 

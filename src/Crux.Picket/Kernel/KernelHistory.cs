@@ -1,4 +1,6 @@
-using Crux.Picket.Protocol;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
 
 namespace Crux.Picket.Kernel;
 

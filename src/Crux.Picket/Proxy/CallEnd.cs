@@ -1,3 +1,4 @@
+using Crux.Gateway;
 using Google.Protobuf;
 using Grpc.Core;
 

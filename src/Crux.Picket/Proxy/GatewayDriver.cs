@@ -1,18 +1,20 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Threading.Channels;
+using Crux.Contracts;
+using Crux.Contracts.Instances;
+using Crux.Gateway;
+using Crux.Launcher.Launching;
+using Crux.Linux;
 using Crux.Node.Systems;
 using Crux.Picket.Discovery;
-using Crux.Picket.Gateway;
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
-using Crux.Services;
+using Crux.Picket.Hosting;
 
 namespace Crux.Picket.Proxy;
 
 /// <summary>Keeps a gateway running while the node needs one, and tells it the routes, the rules and the members.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class GatewayDriver
+public sealed class GatewayDriver
 {
     /// <summary>So long the gateway stays after the last request for it.</summary>
     private const int LingerMs = 60_000;

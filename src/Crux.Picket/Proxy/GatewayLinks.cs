@@ -1,8 +1,8 @@
 using System.Net.Sockets;
+using Crux.Gateway;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
 using Crux.Node.Systems;
-using Crux.Picket.Gateway;
-using Crux.Picket.Linux;
-using Crux.Picket.Protocol;
 using Crux.Services;
 using Google.Protobuf;
 using Grpc.Core;
@@ -11,7 +11,7 @@ namespace Crux.Picket.Proxy;
 
 /// <summary>The daemon's connections from its gateways. A retired gateway has one too, so new rules reach its open connections.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
+public sealed class GatewayLinks(NodeContext node, PicketReporter reporter)
 {
     private const int MaxLinks = 16, LogPauseMs = 1_000;
 

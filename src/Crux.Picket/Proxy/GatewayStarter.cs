@@ -1,5 +1,7 @@
-using Crux.Picket.Gateway;
-using Crux.Picket.Protocol;
+using Crux.Contracts.Instances;
+using Crux.Gateway;
+using Crux.Launcher.Protocol;
+using Crux.Picket.Hosting;
 
 namespace Crux.Picket.Proxy;
 
@@ -14,7 +16,7 @@ internal sealed class GatewayStarter(PicketSystem picket, GatewayFolder folder, 
     {
         Program = Path.Combine(AppContext.BaseDirectory, "fulcrum"),
         // An upgrade of the package keeps the path.
-        Build = $"{Node.RunningBuild.Version} {typeof(GatewayStarter).Module.ModuleVersionId}",
+        Build = $"{Plumbing.RunningBuild.Version} {typeof(GatewayStarter).Module.ModuleVersionId}",
         Folder = folder.Root,
     };
 

@@ -1,6 +1,6 @@
+using Crux.Gateway;
 using Crux.Machines.Registry;
 using Crux.Node.Systems;
-using Crux.Picket.Gateway;
 using Crux.Services.Hordes;
 using Crux.Services.Trust;
 using Google.Protobuf;
@@ -9,7 +9,7 @@ namespace Crux.Picket.Proxy;
 
 /// <summary>Puts together what the gateway must know. A part whose source has not changed stays the same object.</summary>
 /// <remarks>Not thread-safe, except for <see cref="QueryOf"/>.</remarks>
-internal sealed class GatewayStates(NodeContext node)
+public sealed class GatewayStates(NodeContext node)
 {
     private Dictionary<(string Horde, string Service), (ReeveAnswer? Answer, Route Route)> _routes = [];
     private (GroupSnapshot? View, Membership Message) _members = (null, new());

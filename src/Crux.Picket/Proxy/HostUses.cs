@@ -1,4 +1,5 @@
-using Crux.Picket.Gateway;
+using Crux.Contracts.Instances;
+using Crux.Gateway;
 
 namespace Crux.Picket.Proxy;
 

@@ -1,7 +1,9 @@
+using Crux.Contracts.Instances;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
 using Crux.Machines.Registry;
 using Crux.Node.Systems;
-using Crux.Picket.Linux;
-using Crux.Picket.Protocol;
+using Crux.Picket.Hosting;
 
 namespace Crux.Picket.Proxy;
 
@@ -48,7 +50,7 @@ internal sealed class OpenPortsDriver(NodeContext node, PicketSystem picket, Gat
             return false;
         var named = picket.Board.Current.Where(it => InstanceName.Parse(it.View.Spec.Instance) == entry.Instance).ToList();
         return named.Count == 0
-            ? !InstanceUsers.IsInstance(listener.User)
-            : named.Exists(it => it.View.State.User == InstanceUsers.OwnerOf(listener.User));
+            ? !ReservedUsers.IsInstance(listener.User)
+            : named.Exists(it => it.View.State.User == ReservedUsers.OwnerOf(listener.User));
     }
 }

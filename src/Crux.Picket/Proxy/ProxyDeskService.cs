@@ -1,6 +1,7 @@
+using Crux.Contracts.Instances;
+using Crux.Gateway;
+using Crux.Launcher.Protocol;
 using Crux.Node.Systems;
-using Crux.Picket.Gateway;
-using Crux.Picket.Protocol;
 using Crux.Services.Hordes;
 using Grpc.Core;
 

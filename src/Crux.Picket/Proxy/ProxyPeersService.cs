@@ -1,3 +1,5 @@
+using Crux.Contracts.Instances;
+using Crux.Gateway;
 using Crux.Node.Systems;
 using Grpc.Core;
 

@@ -1,4 +1,6 @@
+using Crux.Gateway;
 using Crux.Node.Systems;
+using Crux.Picket.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -22,7 +24,7 @@ public sealed class ProxySystem : INodeSystem
         picket.Starting = _gateway.ReserveAsync;
     }
 
-    internal GatewayDriver Gateway => _gateway;
+    public GatewayDriver Gateway => _gateway;
 
     /// <inheritdoc/>
     public IReadOnlyList<Google.Protobuf.Reflection.ServiceDescriptor> OperatorServices => [ProxyDesk.Descriptor];

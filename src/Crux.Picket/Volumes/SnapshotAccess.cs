@@ -1,13 +1,15 @@
-using Crux.Picket.Disks;
-using Crux.Picket.Launching;
-using Crux.Picket.Protocol;
-using Crux.Services;
+using Crux.Contracts;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Disks;
+using Crux.Launcher.Launching;
+using Crux.Launcher.Protocol;
+using Crux.Picket.Hosting;
 
 namespace Crux.Picket.Volumes;
 
 /// <summary>What snapshots and restores need of the launcher beyond <see cref="VolumeAccess"/>.</summary>
 /// <remarks>Thread-safe, if the caller serializes the calls for one api and index.</remarks>
-internal sealed class SnapshotAccess(PicketSystem picket)
+public sealed class SnapshotAccess(PicketSystem picket)
 {
     /// <summary>Incoming copies with this id or a higher one belong to restores and snapshots. Proctor does not hear of them.</summary>
     public const ulong FirstRestoreId = 1UL << 63;

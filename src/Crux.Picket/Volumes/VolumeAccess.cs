@@ -1,8 +1,10 @@
 using System.Net.Sockets;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
 using Crux.Node.Systems;
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
-using Crux.Picket.Protocol;
+using Crux.Picket.Hosting;
 
 namespace Crux.Picket.Volumes;
 

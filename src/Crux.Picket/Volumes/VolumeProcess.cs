@@ -1,5 +1,6 @@
 using System.Net.Sockets;
-using Crux.Picket.Protocol;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Protocol;
 
 namespace Crux.Picket.Volumes;
 

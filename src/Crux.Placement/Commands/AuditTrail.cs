@@ -1,7 +1,7 @@
 namespace Crux.Placement.Commands;
 
 /// <summary>The parts of a horde's audit trail. Each has its own limit, so frequent actions don't push rare ones out.</summary>
-internal static class AuditTrail
+public static class AuditTrail
 {
     public const string Settings = "settings", Work = "work", Connections = "connections";
 }

@@ -1,12 +1,14 @@
 using System.Globalization;
 using System.Text;
+using Crux.Contracts.Info;
+using Crux.Plumbing;
 using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Placement.Commands;
 
 /// <summary>The newest signed commands of the whole flock, in group info.</summary>
-internal sealed class CommandAuditStore(IGroupInfo info)
+public sealed class CommandAuditStore(IGroupInfo info)
 {
     /// <summary>Each further entry replaces the oldest.</summary>
     private const int MaxEntries = 1_000;
@@ -29,7 +31,7 @@ internal sealed class CommandAuditStore(IGroupInfo info)
             if ((await info.CommitAsync(new([new(counter, stored?.Revision ?? 0)], writes), cancellationToken)).Succeeded)
                 return;
         }
-        throw PlacementFault.Refused("Too many commands are being recorded at once, so this one was not run. Try again.");
+        throw CallFault.Refused("Too many commands are being recorded at once, so this one was not run. Try again.");
     }
 
     /// <summary>The oldest first.</summary>

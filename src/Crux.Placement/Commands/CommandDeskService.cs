@@ -1,4 +1,5 @@
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Crux.Services.Operator;
 using Crux.Store;
 using Google.Protobuf;
@@ -17,13 +18,13 @@ internal sealed class CommandDeskService(NodeContext node) : CommandDesk.Command
     public override async Task Run(IAsyncStreamReader<CommandRequest> requestStream, IServerStreamWriter<CommandReply> responseStream, ServerCallContext context)
     {
         if (!await requestStream.MoveNext(context.CancellationToken) || requestStream.Current.NodeId.Length != NodeId.SizeBytes)
-            throw PlacementFault.Refused("The request names no node.");
+            throw CallFault.Refused("The request names no node.");
         var id = NodeId.Read(requestStream.Current.NodeId.Span);
         if (node.View.Current.MayBeUnnamed(id))
             await node.Orders.MeetEverybodyAsync(context.CancellationToken);
         await (id == node.Facts.Id
             ? new CommandPeersService(node).Run(requestStream, responseStream, context)
-            : RelayAsync(node.View.Current.Find(id) ?? throw PlacementFault.Refused("The node is not in the flock now. See 'crux members'."), requestStream, responseStream, context.CancellationToken));
+            : RelayAsync(node.View.Current.Find(id) ?? throw CallFault.Refused("The node is not in the flock now. See 'crux members'."), requestStream, responseStream, context.CancellationToken));
     }
 
     public override async Task ListAudit(ListAuditRequest request, IServerStreamWriter<AuditedCommand> responseStream, ServerCallContext context)
@@ -56,7 +57,7 @@ internal sealed class CommandDeskService(NodeContext node) : CommandDesk.Command
         try
         {
             if (Interlocked.Add(ref _withInput, places) > MaxWithInput && places > 0)
-                throw PlacementFault.Refused($"This node already relays {MaxWithInput} commands with input. End one, or ask {target.Name} itself with --host.");
+                throw CallFault.Refused($"This node already relays {MaxWithInput} commands with input. End one, or ask {target.Name} itself with --host.");
             var separate = places > 0 ? node.Peers.OpenSeparate(target) : default;
             using var connection = separate.Connection;
             using var call = new CommandPeers.CommandPeersClient(separate.Invoker ?? node.Peers.Connect(target)).Run(cancellationToken: cancellationToken);
@@ -67,9 +68,9 @@ internal sealed class CommandDeskService(NodeContext node) : CommandDesk.Command
                 await Task.Delay(Timeout.InfiniteTimeSpan, token);
             });
         }
-        catch (Exception problem) when (PlacementFault.IsOfNetwork(problem))
+        catch (Exception problem) when (CallFault.IsOfNetwork(problem))
         {
-            throw PlacementFault.Refused(problem is RpcException { Status.DebugException: null } refused ? refused.Status.Detail : $"The connection to {target.Name} failed. See 'crux doctor {target.Name}'.");
+            throw CallFault.Refused(problem is RpcException { Status.DebugException: null } refused ? refused.Status.Detail : $"The connection to {target.Name} failed. See 'crux doctor {target.Name}'.");
         }
         finally
         {

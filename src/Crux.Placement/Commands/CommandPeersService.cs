@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
+using Crux.Contracts.Instances;
 using Crux.Node.Systems;
 using Crux.Picket;
+using Crux.Plumbing;
 using Crux.Store;
 using Grpc.Core;
 
@@ -20,7 +22,7 @@ internal sealed class CommandPeersService(NodeContext node) : CommandPeers.Comma
         {
             await responseStream.WriteAsync(new CommandReply { Challenge = verifier.Challenge, KnowsTerminals = true }, token);
             if (!await requestStream.MoveNext(token) || node.Clock.Now() > began + ChallengeLimit)
-                throw PlacementFault.Refused("The command did not arrive in time. Try again.");
+                throw CallFault.Refused("The command did not arrive in time. Try again.");
             var target = CommandFormat.Read(requestStream.Current.Document.Memory) is { } unverified ? unverified.Exec + unverified.RemoveVolume : "";
             roleOf = await node.Operators.RolesAboutAsync(target, token);
             var command = verifier.Take(requestStream.Current.Document.Memory);
@@ -51,7 +53,7 @@ internal sealed class CommandPeersService(NodeContext node) : CommandPeers.Comma
         }
         catch (Exception problem) when (problem is InstanceRefusedException or IOException or OperationCanceledException or InvalidOperationException)
         {
-            throw PlacementFault.Refused(problem.Message);
+            throw CallFault.Refused(problem.Message);
         }
     }
 
@@ -65,6 +67,6 @@ internal sealed class CommandPeersService(NodeContext node) : CommandPeers.Comma
                 yield break;
             yield return next.Input.IsEmpty ? new() { Resize = next.Terminal } : new() { Keys = next.Input };
         }
-        throw PlacementFault.Refused("The input was cut short, so the command was killed.");
+        throw CallFault.Refused("The input was cut short, so the command was killed.");
     }
 }

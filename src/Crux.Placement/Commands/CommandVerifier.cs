@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
+using Crux.Documents;
 using Crux.Machines.Flock.Authority;
-using Crux.Node.Systems;
+using Crux.Plumbing;
 using Google.Protobuf;
 
 namespace Crux.Placement.Commands;
@@ -19,16 +20,16 @@ internal sealed class CommandVerifier(NodeId self, string flockId, Func<Id128, O
     public NodeCommand Take(ReadOnlyMemory<byte> raw)
     {
         if ((SignedDocument.TryRead(raw, out var document) ? document.FindProblem(CommandFormat.Kind, flockId, roleOf) : "it is not signed") is { } problem)
-            throw PlacementFault.Refused($"The node refuses the command: {problem}. See 'crux operator list'.");
+            throw CallFault.Refused($"The node refuses the command: {problem}. See 'crux operator list'.");
         if (CommandFormat.Read(raw) is not { } command || !command.NodeId.Span.SequenceEqual(self.ToArray()) || command.Challenge != Challenge || command.Sequence != _sequence
             || (Signer ??= document!.Signer) != document!.Signer)
         {
-            throw PlacementFault.Refused("The node refuses the command: it was signed for another node or another call.");
+            throw CallFault.Refused("The node refuses the command: it was signed for another node or another call.");
         }
         if (_sequence++ > 0 ? !command.HasInput : !command.HasExec && !command.HasRemoveVolume)
-            throw PlacementFault.Refused("The node does not know this command. Upgrade its fulcrum.");
+            throw CallFault.Refused("The node does not know this command. Upgrade its fulcrum.");
         return command.HasInput || raw.Length <= CommandFormat.MaxCommandBytes
             ? command
-            : throw PlacementFault.Refused($"A command may take {CommandFormat.MaxCommandBytes >> 10} KiB. Pass a longer script as input: crux exec -i NAME -- sh < script");
+            : throw CallFault.Refused($"A command may take {CommandFormat.MaxCommandBytes >> 10} KiB. Pass a longer script as input: crux exec -i NAME -- sh < script");
     }
 }

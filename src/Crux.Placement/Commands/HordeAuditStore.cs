@@ -1,14 +1,16 @@
 using System.Globalization;
 using System.Text;
+using Crux.Contracts.Info;
 using Crux.Intent.Hordes;
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Placement.Commands;
 
 /// <summary>The newest actions in each horde, for each <see cref="AuditTrail"/>.</summary>
-internal sealed class HordeAuditStore(NodeContext node)
+public sealed class HordeAuditStore(NodeContext node)
 {
     /// <summary>In one trail. Each further entry replaces the oldest.</summary>
     private const int MaxEntries = 256;
@@ -44,7 +46,7 @@ internal sealed class HordeAuditStore(NodeContext node)
             if ((await _info.CommitAsync(await PrepareAsync(action, part, cancellationToken), cancellationToken)).Succeeded)
                 return;
         }
-        throw PlacementFault.Refused("Too many commands are being recorded at once. Try again.");
+        throw CallFault.Refused("Too many commands are being recorded at once. Try again.");
     }
 
     /// <summary>The oldest first.</summary>

@@ -1,8 +1,11 @@
+using Crux.Contracts.Files;
+using Crux.Contracts.Instances;
 using Crux.Intent.Lists;
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket;
 using Crux.Placement.Volumes;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Dean;
 using Crux.Scheduling.Envoys;
@@ -13,7 +16,7 @@ namespace Crux.Placement.Dean;
 
 /// <summary>Runs a <see cref="DeanMachine"/>: writes shares to disk, fetches artifacts, and calls picket.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup changed, MoveDriver moves, NodeContext node, PlacementReporter reporter)
+public sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup changed, MoveDriver moves, NodeContext node, PlacementReporter reporter)
 {
     private readonly IPicket _picket = node.Get<IPicket>();
     private readonly IPastiche _pastiche = node.Get<IPastiche>();

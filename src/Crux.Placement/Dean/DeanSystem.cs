@@ -1,10 +1,13 @@
+using Crux.Contracts.Files;
 using Crux.Intent.Lists;
 using Crux.Khan.Planning;
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket;
+using Crux.Picket.Hosting;
 using Crux.Placement.Commands;
 using Crux.Placement.Volumes;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Dean;
 using Microsoft.AspNetCore.Builder;
@@ -14,7 +17,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Crux.Placement.Dean;
 
 /// <summary>Keeps this node's share and its own list running. It starts from what is on disk, and needs no network for that.</summary>
-internal sealed class DeanSystem(NodeContext node) : INodeSystem, IDisposable
+public sealed class DeanSystem(NodeContext node) : INodeSystem, IDisposable
 {
     private readonly LocalList _localList = LocalList.Read(node.Options.List);
     private readonly PlacementReporter _reporter = new(node.Loggers);
@@ -82,11 +85,12 @@ internal sealed class DeanSystem(NodeContext node) : INodeSystem, IDisposable
         try
         {
             var attributes = (await node.Orders.LookAsync(cancellationToken)).Attributes.ToDictionary();
+            var picket = node.Get<IPicket>();
             if (PicketSystem.HasContainerRuntime)
                 attributes[ImageRules.RuntimeAttribute] = "installed";
-            if (node.Get<IPicket>() is PicketSystem { HasPrivateNetworks: true })
+            if (picket.HasPrivateNetworks)
                 attributes[NetworkMapper.Attribute] = "possible";
-            foreach (var key in (node.Get<IPicket>() as PicketSystem)?.ContainerAttributes ?? [])
+            foreach (var key in picket.ContainerAttributes)
                 attributes[key] = "yes";
             _attributes = attributes;
         }

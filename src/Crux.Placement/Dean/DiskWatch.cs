@@ -1,7 +1,8 @@
 using Crux.Khan.Planning;
+using Crux.Launcher.Disks;
 using Crux.Node.Systems;
 using Crux.Picket;
-using Crux.Picket.Disks;
+using Crux.Plumbing;
 
 namespace Crux.Placement.Dean;
 

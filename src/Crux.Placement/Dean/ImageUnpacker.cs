@@ -1,6 +1,9 @@
+using Crux.Contracts.Files;
+using Crux.Contracts.Instances;
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Picket;
+using Crux.Plumbing;
 using Crux.Scheduling;
 
 namespace Crux.Placement.Dean;

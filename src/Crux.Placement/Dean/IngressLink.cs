@@ -5,7 +5,7 @@ namespace Crux.Placement.Dean;
 
 /// <summary>What a node's dean and its ingress tell each other.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class IngressLink
+public sealed class IngressLink
 {
     /// <summary>The duties of the node's last share.</summary>
     public Latest<Duties> Duties { get; } = new(new Duties());

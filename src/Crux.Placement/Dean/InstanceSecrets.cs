@@ -1,5 +1,5 @@
+using Crux.Contracts.Instances;
 using Crux.Intent.Lists;
-using Crux.Picket;
 using Crux.Scheduling;
 using Crux.Scheduling.Dean;
 using Crux.Store.Manifests;

@@ -1,10 +1,10 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Khan;
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
 using Crux.Node;
-using Crux.Picket;
 using Crux.Scheduling;
 using Crux.Scheduling.Dean;
 

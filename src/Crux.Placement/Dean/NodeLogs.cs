@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Node.Systems;
 using Crux.Picket;

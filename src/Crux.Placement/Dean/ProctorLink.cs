@@ -1,6 +1,9 @@
 using System.Threading.Channels;
+using Crux.Contracts;
+using Crux.Contracts.Instances;
 using Crux.Node.Systems;
 using Crux.Picket;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Links;
 using Crux.Services;
@@ -10,7 +13,7 @@ using Grpc.Core;
 namespace Crux.Placement.Dean;
 
 /// <summary>A dean's stream to proctor: reports go out, shares and leases come in. It follows the leader, and reconnects with back-off.</summary>
-internal sealed class ProctorLink(
+public sealed class ProctorLink(
     DeanDriver dean, DiskWatch disk, Func<CancellationToken, Task<NodeInventory>> readInventory, NodeContext node, PlacementReporter reporter)
 {
     private const int MaxQuietPeriods = 5;
@@ -88,7 +91,7 @@ internal sealed class ProctorLink(
                 if (LeaderOf(node.View.Current) is { } leader)
                     await AttendAsync(leader, cancellationToken);
             }
-            catch (Exception problem) when ((PlacementFault.IsOfNetwork(problem) || problem is InvalidDataException)
+            catch (Exception problem) when ((CallFault.IsOfNetwork(problem) || problem is InvalidDataException)
                 && !cancellationToken.IsCancellationRequested)
             {
                 reporter.LinkEnded(problem.Message);

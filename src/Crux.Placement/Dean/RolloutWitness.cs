@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using Crux.Contracts.Files;
 using Crux.Machines.Registry;
 using Crux.Node.Systems;
 using Crux.Pastiche;
+using Crux.Plumbing;
 using Crux.Scheduling;
 
 namespace Crux.Placement.Dean;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Crux.Node.Security;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Dean;
 using Google.Protobuf;
@@ -12,7 +12,7 @@ namespace Crux.Placement.Dean;
 /// On a full disk the file can't be replaced. Then an empty file <c>removed1-HASH</c> beside it takes each instance out that must not
 /// start again after a reboot. Not thread-safe.
 /// </remarks>
-internal sealed class ShareStore(string flockDirectory)
+public sealed class ShareStore(string flockDirectory)
 {
     /// <summary>The number is the version of this format.</summary>
     private const string RemovedPrefix = "removed1-";

@@ -1,3 +1,4 @@
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Hordes;
 using Crux.Intent.Muster;
@@ -5,6 +6,7 @@ using Crux.Intent.Snapshots;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Systems;
 using Crux.Pastiche;
+using Crux.Pastiche.Hosting;
 using Crux.Store;
 using Google.Protobuf;
 using Grpc.Core;
@@ -13,7 +15,7 @@ namespace Crux.Placement.Muster;
 
 /// <summary>The muster records in group info.</summary>
 /// <remarks>Thread-safe. Failures are <see cref="RpcException"/>s with a message for the operator.</remarks>
-internal sealed class MusterStore(IGroupInfo info, PasticheSystem pastiche, NodeContext node)
+public sealed class MusterStore(IGroupInfo info, PasticheSystem pastiche, NodeContext node)
 {
     /// <summary>Records that wait for approval. Another is refused, so that an S3 key can't fill group info.</summary>
     private const int MaxUnapproved = 200;

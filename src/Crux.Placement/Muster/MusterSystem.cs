@@ -1,5 +1,5 @@
 using Crux.Node.Systems;
-using Crux.Pastiche;
+using Crux.Pastiche.Hosting;
 using Crux.Pastiche.S3;
 using Crux.Store;
 using Microsoft.AspNetCore.Builder;

@@ -1,15 +1,17 @@
 using System.Globalization;
 using System.Text;
+using Crux.Contracts.Files;
+using Crux.Contracts.Info;
 using Crux.Intent.Muster;
 using Crux.Node.Systems;
-using Crux.Pastiche;
+using Crux.Plumbing;
 using Crux.Store;
 using Grpc.Core;
 
 namespace Crux.Placement.Muster;
 
 /// <summary>Removes muster records, on request and by the retention rules. A record that is in use stays.</summary>
-internal sealed class RecordRemoval(MusterStore store, IGroupInfo info, NodeContext node)
+public sealed class RecordRemoval(MusterStore store, IGroupInfo info, NodeContext node)
 {
     /// <summary>Followed by horde and api.</summary>
     public const string RulePrefix = "crux/muster-retention/v1/";
@@ -23,9 +25,9 @@ internal sealed class RecordRemoval(MusterStore store, IGroupInfo info, NodeCont
         if (await store.ListAsync(horde, "", instance, cancellationToken) is not [var stored])
             throw new RpcException(new Status(StatusCode.NotFound, $"{instance} is not published. See 'crux muster'."));
         if ((await ReadUsersAsync(cancellationToken))[store.FullNameOf(stored.Record)].FirstOrDefault() is { } user)
-            throw PlacementFault.Refused($"{instance} was not removed: {user} needs it. Update or delete that first.");
+            throw CallFault.Refused($"{instance} was not removed: {user} needs it. Update or delete that first.");
         if (!await TryDeleteAsync(stored, cancellationToken))
-            throw PlacementFault.Refused($"The record of {instance} changed meanwhile. Try again.");
+            throw CallFault.Refused($"The record of {instance} changed meanwhile. Try again.");
     }
 
     public async Task<List<RetentionRule>> ListRulesAsync(string horde, CancellationToken cancellationToken) => [.. (await info.ListAsync(RulesOf(horde), cancellationToken)).Entries

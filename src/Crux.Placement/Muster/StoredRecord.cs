@@ -1,11 +1,11 @@
+using Crux.Contracts.Info;
+using Crux.Documents;
 using Crux.Intent.Muster;
-using Crux.Node.Systems;
-using Crux.Store;
 
 namespace Crux.Placement.Muster;
 
 /// <summary>A well-formed record under its own key. Its signature is not checked.</summary>
-internal sealed record StoredRecord(InfoEntry Entry, SignedDocument Document, MusterRecord Record)
+public sealed record StoredRecord(InfoEntry Entry, SignedDocument Document, MusterRecord Record)
 {
     public const string Prefix = "crux/muster/";
 

@@ -1,10 +1,13 @@
 using System.Security.Cryptography;
+using Crux.Contracts.Files;
+using Crux.Documents;
 using Crux.Intent.Muster;
 using Crux.Node.Systems;
 using Crux.Pastiche;
-using Crux.Pastiche.Archives;
+using Crux.Pastiche.Hosting;
 using Crux.Pastiche.S3;
 using Crux.Placement.Muster.Programs;
+using Crux.Plumbing.Archives;
 using Crux.Store;
 using Google.Protobuf;
 using Grpc.Core;

@@ -1,6 +1,7 @@
 using Crux.Intent;
 using Crux.Node.Systems;
 using Crux.Placement.Dean;
+using Crux.Plumbing;
 using Crux.Protos.Apps;
 using Crux.Services;
 using Crux.Services.Hordes;
@@ -18,7 +19,7 @@ internal sealed class EnvoysService(NodeContext node, ILocalNames names) : Envoy
         var name = CallerHorde.Qualify(context, requestStream.Current.Name);
         if ((ProcessCaller.IsInstanceOrOwner(context) && NameRules.Holds(name) ? names.FindProblem(context, name) : "An envoy must be run by a list.") is { } problem)
             throw new RpcException(new Status(StatusCode.PermissionDenied, problem));
-        var leader = ProctorLink.LeaderOf(node.View.Current) ?? throw PlacementFault.Refused("The flock has no elected leader.");
+        var leader = ProctorLink.LeaderOf(node.View.Current) ?? throw CallFault.Refused("The flock has no elected leader.");
         try
         {
             using var call = new EnvoyPeers.EnvoyPeersClient(node.Peers.Connect(leader)).Attend(cancellationToken: context.CancellationToken);
@@ -26,9 +27,9 @@ internal sealed class EnvoysService(NodeContext node, ILocalNames names) : Envoy
             await Loops.UntilFirstEndsAsync(
                 context.CancellationToken, token => CopyAsync(call.ResponseStream, responseStream, token), token => CopyAsync(requestStream, call.RequestStream, token), token => node.View.WhenAsync(view => view.Leader != leader.Id, token));
         }
-        catch (Exception ended) when (PlacementFault.IsOfNetwork(ended))
+        catch (Exception ended) when (CallFault.IsOfNetwork(ended))
         {
-            throw PlacementFault.Refused(ended is RpcException { StatusCode: StatusCode.FailedPrecondition } refused ? refused.Status.Detail : "Proctor can't be reached.");
+            throw CallFault.Refused(ended is RpcException { StatusCode: StatusCode.FailedPrecondition } refused ? refused.Status.Detail : "Proctor can't be reached.");
         }
     }
 

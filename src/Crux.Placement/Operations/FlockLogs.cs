@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Crux.Node.Systems;
 using Crux.Placement.Dean;
+using Crux.Plumbing;
 using Crux.Scheduling;
 
 namespace Crux.Placement.Operations;
@@ -37,7 +38,7 @@ internal sealed class FlockLogs(NodeContext node, LogConnections connections, Lo
         {
             var name = request.HasIndex ? $"{request.Service}.{request.Index}" : request.Service;
             var unknown = $"No instance of '{name}' is known{(request.Node.Length > 0 ? $" on {request.Node}" : "")}. {state.Unavailable}";
-            throw PlacementFault.Refused($"{unknown.TrimEnd()} See 'crux ps --all'.");
+            throw CallFault.Refused($"{unknown.TrimEnd()} See 'crux ps --all'.");
         }
         // If nothing runs, the operator wants to know what the stopped ones said.
         request.IncludeStopped |= state.Instances.Count > 0 && state.Instances.All(instance => instance.State == InstanceStates.Stopped);

@@ -3,6 +3,7 @@ using Crux.Intent.Hordes;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Store;
 
@@ -37,7 +38,7 @@ internal sealed class HordeAdmission(NodeContext node)
         const int MaxNamed = 10;
         var isDenied = violations.ToLookup(it => it.Denied, it => $"{it.Text} ({it.Rule})");
         return isDenied.Contains(true)
-            ? throw PlacementFault.Refused($"The horde '{horde}' denies this, so nothing was changed: {string.Join("; ", isDenied[true].Take(MaxNamed))}. See 'crux horde show {horde}'.")
+            ? throw CallFault.Refused($"The horde '{horde}' denies this, so nothing was changed: {string.Join("; ", isDenied[true].Take(MaxNamed))}. See 'crux horde show {horde}'.")
             : [.. isDenied[false].Select(text => $"The horde '{horde}' warns: {text}.")];
     }
 

@@ -1,9 +1,9 @@
+using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
 using Crux.Store;
-using Crux.Store.Manifests;
 
 namespace Crux.Placement.Operations;
 
@@ -11,7 +11,7 @@ namespace Crux.Placement.Operations;
 /// Reads placement and manifests from group info. It keeps the last result, so that only what has changed is parsed again.
 /// </summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class IntentReader(NodeContext node)
+public sealed class IntentReader(NodeContext node)
 {
     private readonly IGroupInfo _store = node.Get<IGroupInfo>();
     private volatile IntentSnapshot _last = new();

@@ -1,8 +1,10 @@
 using System.Text;
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Jobs;
 using Crux.Scheduling.Volumes;
@@ -23,18 +25,18 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
     {
         var (document, intent) = (new Document(raw), await reader.ReadAsync(cancellationToken));
         if ((document.Update is null ? "it is malformed" : Signatures.Of(node).With(intent.Hordes).CheckArtifact(document)) is { } unsigned)
-            throw PlacementFault.Refused($"The update is refused: {unsigned}. See 'crux operator list' for who may update services.");
+            throw CallFault.Refused($"The update is refused: {unsigned}. See 'crux operator list' for who may update services.");
         var listed = Find(intent, ServiceNames.ApiOf(document.Update!.Artifact.Instance));
         var service = new VersionResolver(intent, Signatures.Of(node)).TiedTo(listed, document.Update);
         if (service.WithPresent(document, intent.Manifests).Problem is { } problem)
-            throw PlacementFault.Refused($"The update is refused: {problem}.");
+            throw CallFault.Refused($"The update is refused: {problem}.");
         if (StorageRules.CheckImageVolumes(service.With(document, manifest: null)) is { } objection)
-            throw PlacementFault.Refused($"The update is refused. {objection.Text}");
+            throw CallFault.Refused($"The update is refused. {objection.Text}");
 
         var warnings = await new HordeAdmission(node).AdmitAsync(service.Horde, [service.With(document, manifest: null)], intent, cancellationToken);
         var outcome = await _store.CommitAsync(new([new(IntentKeys.Lists + service.List, intent.Lists[service.List].Revision)], [new(IntentKeys.Updates + service.Name, raw)]), cancellationToken);
         if (!outcome.Succeeded)
-            throw PlacementFault.Refused($"The list '{service.List}' was changed at the same time. Try again.");
+            throw CallFault.Refused($"The list '{service.List}' was changed at the same time. Try again.");
         return new IntentReply
         {
             Changed = true,
@@ -50,14 +52,14 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
             var intent = await reader.ReadAsync(cancellationToken);
             var name = Find(intent, request.Service).Name;
             if (Find(intent, name).IsJob)
-                throw PlacementFault.Refused($"{name} is a job, which has no rollout. To change what it runs, use 'crux update {name} --to INSTANCE'.");
+                throw CallFault.Refused($"{name} is a job, which has no rollout. To change what it runs, use 'crux update {name} --to INSTANCE'.");
             var stored = intent.Rollouts.GetValueOrDefault(name);
-            var record = stored?.Record?.Clone() ?? throw PlacementFault.Refused($"Proctor has not started {name} yet. See 'crux ps'.");
+            var record = stored?.Record?.Clone() ?? throw CallFault.Refused($"Proctor has not started {name} yet. See 'crux ps'.");
             if (record.Control(request) is { } problem)
-                throw PlacementFault.Refused(problem);
+                throw CallFault.Refused(problem);
             var previous = record.IsBackwards ? new Catalog(intent, Signatures.Of(node)).Services[name].Previous : null;
             if (previous is not null && Signatures.Of(node).With(intent.Hordes).CheckService(previous) is { } unsigned)
-                throw PlacementFault.Refused($"The earlier version can't be started, because {unsigned}. To go back, use 'crux update {name} --to {previous.Instance}'.");
+                throw CallFault.Refused($"The earlier version can't be started, because {unsigned}. To go back, use 'crux update {name} --to {previous.Instance}'.");
             if (record.Equals(stored.Record))
                 return new IntentReply { Revision = stored.Revision };
             var (unchanged, write) = (new InfoCondition(IntentKeys.Rollouts + name, stored.Revision), new InfoWrite(IntentKeys.Rollouts + name, record.ToByteArray()));
@@ -70,7 +72,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
             if (outcome.Succeeded)
                 return new IntentReply { Changed = true, Revision = outcome.Revision, Warnings = { warnings } };
         }
-        throw PlacementFault.Refused("The update kept changing, so nothing was written. Try again.");
+        throw CallFault.Refused("The update kept changing, so nothing was written. Try again.");
     }
 
     public async Task<IntentReply> ForceAsync(StateRequest request, CancellationToken cancellationToken)
@@ -93,7 +95,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
     public async Task<IntentReply> RunJobAsync(string name, CancellationToken cancellationToken) =>
         Find(await reader.ReadAsync(cancellationToken), name) is { IsJob: true } job
             ? await WriteAsync(IntentKeys.JobRequests + job.Name, [], cancellationToken)
-            : throw PlacementFault.Refused($"'{name}' is a service, not a job. 'crux jobs' lists the jobs.");
+            : throw CallFault.Refused($"'{name}' is a service, not a job. 'crux jobs' lists the jobs.");
 
     // If the node still has the volume, proctor binds it again. Without the last move's record, no old copy expires.
     public async Task<IntentReply> ReleaseVolumeAsync(string id, CancellationToken cancellationToken)
@@ -106,7 +108,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
             return new() { Changed = true, Revision = (await _store.CommitAsync(new([], [.. released]), cancellationToken)).Revision };
         }
 
-        InfoWrite[] move = Picket.VolumeId.TryParse(id, out var volume) ? [new(IntentKeys.Moves + volume.Owner, null)] : [];
+        InfoWrite[] move = Contracts.Instances.VolumeId.TryParse(id, out var volume) ? [new(IntentKeys.Moves + volume.Owner, null)] : [];
         InfoWrite[] writes = [new(IntentKeys.Volumes + id, null), .. move, new(IntentKeys.RolloutsLock, [])];
         return new() { Changed = true, Revision = (await _store.CommitAsync(new([], writes), cancellationToken)).Revision };
     }
@@ -127,7 +129,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
     public async Task<IntentReply> DrainAsync(DrainRequest request, CancellationToken cancellationToken)
     {
         if (request.NodeId.Length != NodeId.SizeBytes)
-            throw PlacementFault.Refused("The request names no node.");
+            throw CallFault.Refused("The request names no node.");
         var id = NodeId.Read(request.NodeId.Span);
         var intent = await reader.ReadAsync(cancellationToken);
         var reply = intent.Drains.ContainsKey(id) == request.Undo
@@ -146,7 +148,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
     public async Task<IntentReply> AllowStopAsync(AllowStopRequest request, CancellationToken cancellationToken)
     {
         if (request.Services.Count == 0 || request.NodeIds.Any(id => id.Length != NodeId.SizeBytes))
-            throw PlacementFault.Refused("The request names no service, or a node that can't be read.");
+            throw CallFault.Refused("The request names no service, or a node that can't be read.");
         var order = new StopOrder
         {
             Services = { request.Services },
@@ -163,7 +165,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
         var intent = await reader.ReadAsync(cancellationToken);
         var jobs = request.DoneJobs.Distinct().Select(name => Find(intent, name) is { IsJob: true, Statement.Schedule: null } job
             ? job.Name
-            : throw PlacementFault.Refused($"'{name}' is not a 'once' job, so nothing was released. 'crux jobs' lists the jobs.")).ToList();
+            : throw CallFault.Refused($"'{name}' is not a 'once' job, so nothing was released. 'crux jobs' lists the jobs.")).ToList();
         if (intent.NodeHold is null && intent.StoreHold is null)
             return new IntentReply();
         var now = node.Clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -176,7 +178,7 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
     public async Task<IntentReply> ForgetNodeAsync(ForgetNodeRequest request, CancellationToken cancellationToken)
     {
         if (request.NodeId.Length != NodeId.SizeBytes)
-            throw PlacementFault.Refused("The request names no node.");
+            throw CallFault.Refused("The request names no node.");
         var id = NodeId.Read(request.NodeId.Span);
         var intent = await reader.ReadAsync(cancellationToken);
         var outcome = await _store.CommitAsync(new([], [new(IntentKeys.Nodes + id, null)]), cancellationToken);
@@ -187,13 +189,13 @@ internal sealed class IntentWriter(NodeContext node, IntentReader reader)
         return reply;
     }
 
-    private static string HordeOf(string volume) => Picket.VolumeId.TryParse(volume, out var id) ? HordeNames.HordeOf(id.Service) : "";
+    private static string HordeOf(string volume) => Contracts.Instances.VolumeId.TryParse(volume, out var id) ? HordeNames.HordeOf(id.Service) : "";
 
     private static List<string> VolumesOn(NodeId id, IntentSnapshot intent) =>
         [.. intent.Volumes.Concat(intent.Mounts).Where(it => VolumeBook.NodeOf(it.Value) == id).Select(it => it.Key)];
 
     private static ListedService Find(IntentSnapshot intent, string name) => intent.Services.FirstOrDefault(it => it.Name == name || it.Instance == name)
-        ?? throw PlacementFault.Refused($"No list runs '{name}'. 'crux lists' shows what the lists run.");
+        ?? throw CallFault.Refused($"No list runs '{name}'. 'crux lists' shows what the lists run.");
 
     private async Task<IntentReply> WriteAsync(string key, byte[]? value, CancellationToken cancellationToken) =>
         new() { Changed = true, Revision = (await _store.CommitAsync(new([], [new(key, value)]), cancellationToken)).Revision };

@@ -1,6 +1,7 @@
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Changes;
 using Crux.Store;
@@ -25,7 +26,7 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
         intent =>
         {
             if (!intent.Lists.ContainsKey(request.Name))
-                throw PlacementFault.Refused($"There is no list '{request.Name}'. 'crux lists' shows them.");
+                throw CallFault.Refused($"There is no list '{request.Name}'. 'crux lists' shows them.");
             if (request.HasIfRevision)
                 DemandRevision(intent, request.Name, request.IfRevision);
             var change = ListChange.Delete(intent, request.Name);
@@ -38,7 +39,7 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
     private static void DemandRevision(IntentSnapshot intent, string name, long revision)
     {
         if ((intent.Lists.GetValueOrDefault(name)?.Revision ?? 0) != revision)
-            throw PlacementFault.Refused($"The list '{name}' has just been changed by somebody else, so nothing was changed. Run the plan again.");
+            throw CallFault.Refused($"The list '{name}' has just been changed by somebody else, so nothing was changed. Run the plan again.");
     }
 
     private static void DemandNoObjection(IntentSnapshot intent, AppliedList list, Signatures signatures, ICollection<string> flags)
@@ -65,7 +66,7 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
             if (await change(await reader.ReadAsync(cancellationToken)) is { } reply)
                 return reply;
         }
-        throw PlacementFault.Refused("Other lists kept changing, so this one was not written. Try again.");
+        throw CallFault.Refused("Other lists kept changing, so this one was not written. Try again.");
     }
 
     // Null if another change came first.
@@ -79,12 +80,12 @@ internal sealed class ListWriter(NodeContext node, IntentReader reader)
         if (signed.Select(signatures.CheckList).FirstOrDefault(it => it is not null) is { } problem)
         {
             var operators = list.Body.Horde.Length > 0 ? "crux horde operator list" : "crux operator list";
-            throw PlacementFault.Refused($"The list is refused: {problem}. See '{operators}' for who may apply lists.");
+            throw CallFault.Refused($"The list is refused: {problem}. See '{operators}' for who may apply lists.");
         }
         if (request.HasIfRevision)
             DemandRevision(intent, list.Name, request.IfRevision);
         if (intent.FindConflict(list) is { } conflict)
-            throw PlacementFault.Refused(conflict);
+            throw CallFault.Refused(conflict);
         GuardRoutes(intent, change, request.AllowStop);
         if (await new HordeAdmission(node).TryAdmitAsync(list, intent, cancellationToken) is not { } warnings)
             return null;

@@ -1,7 +1,9 @@
+using Crux.Contracts.Info;
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
-using Crux.Picket;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Volumes;
 using Crux.Store;
@@ -31,10 +33,10 @@ internal sealed class MoveWriter(NodeContext node, IntentReader reader)
     /// <summary>A request that no proctor takes now would begin later, when nobody expects it.</summary>
     public async Task DemandProctorAsync(CancellationToken cancellationToken)
     {
-        var request = new StateRequest { IncludeVolumes = true, OnlySummary = true, Service = "-" };
+        var request = new StateRequest { IncludeVolumes = true, OnlySummary = true };
         var state = await new ProctorQueries(node).GetStateAsync(request, cancellationToken);
         if (state.Unavailable.Length > 0)
-            throw PlacementFault.Refused(state.Unavailable);
+            throw CallFault.Refused(state.Unavailable);
     }
 
     /// <summary>Asks to move all volumes off a node, except those that belong to it. Adds that to the reply of its drain.</summary>
@@ -81,18 +83,18 @@ internal sealed class MoveWriter(NodeContext node, IntentReader reader)
     private InfoTransaction ChangeOf(MoveRequest request, IntentSnapshot intent)
     {
         if (!VolumeId.TryParse(request.Volume, out var id) || !intent.Volumes.ContainsKey(request.Volume))
-            throw PlacementFault.Refused($"There is no volume '{HordeNames.LocalOf(request.Volume)}'. 'crux volume ls' lists them.");
+            throw CallFault.Refused($"There is no volume '{HordeNames.LocalOf(request.Volume)}'. 'crux volume ls' lists them.");
         if (!request.Cancel)
         {
             var move = MoveRecords.TryRequest(intent, id.Owner, request.To, NowUnixMs, out var problem);
-            return MoveRecords.Store(intent, id.Owner, move ?? throw PlacementFault.Refused(problem));
+            return MoveRecords.Store(intent, id.Owner, move ?? throw CallFault.Refused(problem));
         }
         return intent.Moves.GetValueOrDefault(id.Owner) switch
         {
             { } move when move.CanUndo() => MoveRecords.Store(intent, id.Owner, move.Undo("An operator has cancelled it.")),
-            { Phase: MovePhase.Starting or MovePhase.Done } move => throw PlacementFault.Refused(
+            { Phase: MovePhase.Starting or MovePhase.Done } move => throw CallFault.Refused(
                 $"It is on {move.To} already. To go back, run 'crux volume move {HordeNames.LocalOf(request.Volume)} --to {move.From}'."),
-            _ => throw PlacementFault.Refused("That volume is not moving. See 'crux volume ls'."),
+            _ => throw CallFault.Refused("That volume is not moving. See 'crux volume ls'."),
         };
     }
 
@@ -107,6 +109,6 @@ internal sealed class MoveWriter(NodeContext node, IntentReader reader)
             if (await _store.CommitAsync(all, cancellationToken) is { Succeeded: true } outcome)
                 return new IntentReply { Changed = true, Revision = outcome.Revision };
         }
-        throw PlacementFault.Refused("The move kept changing, so nothing was written. Try again.");
+        throw CallFault.Refused("The move kept changing, so nothing was written. Try again.");
     }
 }

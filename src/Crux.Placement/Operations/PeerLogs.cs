@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Grpc.Core;
 
@@ -36,7 +37,7 @@ internal sealed class PeerLogs(IGroupView view, PeerKeys keys, LogConnections co
             {
                 return await parts.MoveNext(end.Token);
             }
-            catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
+            catch (Exception problem) when (CallFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
             {
                 throw away;
             }

@@ -2,6 +2,7 @@ using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Grpc.Core;
 
@@ -97,7 +98,7 @@ internal sealed class PlacementsService(NodeContext node, IntentReader reader, L
     public override async Task ReadLogs(LogRequest request, IServerStreamWriter<LogPart> responseStream, ServerCallContext context)
     {
         if (request.Service.Length == 0)
-            throw PlacementFault.Refused("Name a service; 'crux ps' lists them.");
+            throw CallFault.Refused("Name a service; 'crux ps' lists them.");
         await foreach (var part in new FlockLogs(node, logConnections, request).ReadAsync(context.CancellationToken))
             await responseStream.WriteAsync(part, context.CancellationToken);
     }

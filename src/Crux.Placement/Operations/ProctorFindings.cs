@@ -26,7 +26,7 @@ internal static class ProctorFindings
         await limit.CancelAsync();
         if (!isCreated || ProctorLink.LeaderOf(node.View.Current) is not { } leader)
             return [];
-        var request = new StateRequest { OnlySummary = true, Service = "-", IncludeTroubles = true, CheckHordes = true };
+        var request = new StateRequest { OnlySummary = true, IncludeTroubles = true, CheckHordes = true };
         return [.. Of(await new ProctorQueries(node).GetStateAsync(request, cancellationToken, Limit), leader.Name)];
     }
 

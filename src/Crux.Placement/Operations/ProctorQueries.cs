@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Crux.Intent;
 using Crux.Node.Systems;
 using Crux.Placement.Dean;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Proctor;
 using Crux.Store;
@@ -28,7 +29,7 @@ internal sealed class ProctorQueries(NodeContext node)
                 state.MergeFrom(part);
             return state;
         }
-        catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem) when (CallFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
         {
             return DescribeOwn(request, problem).Merge();
         }
@@ -62,9 +63,9 @@ internal sealed class ProctorQueries(NodeContext node)
         {
             return await (await ConnectAsync(cancellationToken)).PreviewAsync(request, cancellationToken: cancellationToken);
         }
-        catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem) when (CallFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
         {
-            throw PlacementFault.Refused(Explain(problem));
+            throw CallFault.Refused(Explain(problem));
         }
     }
 
@@ -78,7 +79,7 @@ internal sealed class ProctorQueries(NodeContext node)
             var proctor = await ConnectAsync(cancellationToken);
             return await proctor.CheckStopsAsync(query, deadline: DateTime.UtcNow + FirstAnswerLimit, cancellationToken: cancellationToken);
         }
-        catch (Exception problem) when (PlacementFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
+        catch (Exception problem) when (CallFault.IsOfNetwork(problem) && !cancellationToken.IsCancellationRequested)
         {
             return new StopReply { Unavailable = "it does not answer" };
         }
@@ -127,9 +128,9 @@ internal sealed class ProctorQueries(NodeContext node)
     private async Task<ProctorPeers.ProctorPeersClient> ConnectAsync(CancellationToken cancellationToken)
     {
         if ((await node.Orders.LookAsync(cancellationToken)).Sealing.Uuid == 0)
-            throw PlacementFault.Refused("The flock is not sealed, so it has no lists yet. Seal it with 'crux flock seal'.");
+            throw CallFault.Refused("The flock is not sealed, so it has no lists yet. Seal it with 'crux flock seal'.");
         var leader = ProctorLink.LeaderOf(node.View.Current)
-            ?? throw PlacementFault.Refused("Proctor can't be asked, because this node knows no elected leader. See 'crux leader'.");
+            ?? throw CallFault.Refused("Proctor can't be asked, because this node knows no elected leader. See 'crux leader'.");
         return new ProctorPeers.ProctorPeersClient(node.Peers.Connect(leader));
     }
 }

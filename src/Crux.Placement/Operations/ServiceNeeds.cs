@@ -1,3 +1,4 @@
+using Crux.Contracts.Files;
 using Crux.Intent.Lists;
 using Crux.Node.Systems;
 using Crux.Pastiche;

@@ -1,3 +1,4 @@
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Links;
 using Grpc.Core;

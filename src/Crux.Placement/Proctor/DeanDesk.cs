@@ -1,4 +1,5 @@
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Leases;
 using Crux.Scheduling.Links;
@@ -9,7 +10,7 @@ namespace Crux.Placement.Proctor;
 
 /// <summary>Proctor's end of the deans' streams. It answers leases at once, and keeps each dean's newest report for the next step.</summary>
 /// <remarks>Thread-safe. Its lock is never held during a step.</remarks>
-internal sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeContext node, Wakeup planner)
+public sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeContext node, Wakeup planner)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeId, DeanConnection> _deans = [];
@@ -54,7 +55,7 @@ internal sealed class DeanDesk(LeaseBook leases, ProctorSnapshot snapshot, NodeC
         {
             var codec = new ReportCodec();
             while (await reports.MoveNext(token))
-                Receive(dean, connection, codec.Decode(reports.Current) ?? throw PlacementFault.Refused("The report is incomplete."));
+                Receive(dean, connection, codec.Decode(reports.Current) ?? throw CallFault.Refused("The report is incomplete."));
         }
     }
 

@@ -6,4 +6,4 @@ namespace Crux.Placement.Proctor;
 /// <param name="Report">The newest; null if there was none.</param>
 /// <param name="IsFirst">Whether a new stream has begun.</param>
 /// <param name="IsGone">Whether the stream ended after that.</param>
-internal readonly record struct DeanNews(DeanReport? Report, bool IsFirst, bool IsGone);
+public readonly record struct DeanNews(DeanReport? Report, bool IsFirst, bool IsGone);

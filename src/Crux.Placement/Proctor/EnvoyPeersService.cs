@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Crux.Protos.Apps;
 using Crux.Scheduling.Envoys;
 using Grpc.Core;
@@ -18,7 +19,7 @@ internal sealed class EnvoyPeersService(ProctorSystem proctor) : EnvoyPeers.Envo
         var opened = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         await driver.ChangeEnvoysAsync((board, _) => opened.SetResult(driver.Runs(session.Node, session.Name) && board.TryOpen(session)));
         if (await Task.WhenAny(opened.Task, driver.Ended) != opened.Task || !await opened.Task)
-            throw PlacementFault.Refused($"Another process is the envoy {session.Name}, or no list runs it on this node.");
+            throw CallFault.Refused($"Another process is the envoy {session.Name}, or no list runs it on this node.");
         try
         {
             await Loops.UntilFirstEndsAsync(context.CancellationToken, driver.Ended.WaitAsync, WriteAsync, ReadAsync);

@@ -3,6 +3,7 @@ using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Envoys;
@@ -16,7 +17,7 @@ namespace Crux.Placement.Proctor;
 /// Runs a <see cref="ProctorMachine"/> for one epoch: feeds it group info and reports, and sends and stores what it decides.
 /// </summary>
 /// <remarks>Thread-safe. Only the planning loop touches the machine; everything else reads its snapshots or posts to its inbox.</remarks>
-internal sealed class ProctorDriver
+public sealed class ProctorDriver
 {
     /// <summary>Changes that wait for the planning loop. When it is full, their senders wait.</summary>
     private const int MaxWaiting = 1_024;
@@ -98,7 +99,7 @@ internal sealed class ProctorDriver
         }
         catch (RefusalException refusal)
         {
-            throw PlacementFault.Refused(refusal.Message);
+            throw CallFault.Refused(refusal.Message);
         }
     });
 

@@ -1,10 +1,12 @@
 using System.Runtime.CompilerServices;
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Node.Bootstrap;
 using Crux.Node.Systems;
 using Crux.Placement.Muster;
 using Crux.Placement.Operations;
+using Crux.Plumbing;
 using Crux.Scheduling.Leases;
 using Crux.Scheduling.Proctor;
 using Crux.Services;
@@ -19,7 +21,7 @@ using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 namespace Crux.Placement.Proctor;
 
 /// <summary>Runs proctor whenever this node is the flock's elected leader, each time under a new epoch that it raises in group info.</summary>
-internal sealed class ProctorSystem(NodeContext node) : INodeSystem
+public sealed class ProctorSystem(NodeContext node) : INodeSystem
 {
     /// <summary>Above the report of a full node, and above all services of one list.</summary>
     private const int MaxMessageBytes = 16 << 20;
@@ -103,7 +105,7 @@ internal sealed class ProctorSystem(NodeContext node) : INodeSystem
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw PlacementFault.Refused($"Proctor is not running on {node.Facts.Name}: it needs an elected leader and a majority of the keepers. See 'crux leader' and 'crux info status'.");
+            throw CallFault.Refused($"Proctor is not running on {node.Facts.Name}: it needs an elected leader and a majority of the keepers. See 'crux leader' and 'crux info status'.");
         }
     }
 

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Crux.Picket;
+using Crux.Contracts.Instances;
 using Crux.Scheduling;
 
 namespace Crux.Placement.Volumes;

@@ -1,3 +1,5 @@
+using Crux.Plumbing;
+
 namespace Crux.Placement.Volumes;
 
 /// <summary>A program of a move has failed. The message is in whole sentences.</summary>

@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.Text;
-using Crux.Picket;
+using Crux.Contracts.Instances;
 using Crux.Picket.Volumes;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Grpc.Core;
 

@@ -1,7 +1,7 @@
 namespace Crux.Placement.Volumes;
 
 /// <summary>Finds the entries that end in a NUL in data that arrives in pieces.</summary>
-internal sealed class EntrySplitter(Action<ReadOnlySpan<byte>> take)
+public sealed class EntrySplitter(Action<ReadOnlySpan<byte>> take)
 {
     /// <summary>Twice the longest path that rsync copies.</summary>
     private const int MaxEntryBytes = 8 << 10;

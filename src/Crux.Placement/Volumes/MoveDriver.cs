@@ -1,13 +1,14 @@
+using Crux.Contracts.Instances;
 using Crux.Node.Systems;
-using Crux.Picket;
 using Crux.Picket.Volumes;
+using Crux.Plumbing;
 using Crux.Scheduling;
 
 namespace Crux.Placement.Volumes;
 
 /// <summary>Carries out this node's <see cref="MoveDuty"/>s, and says how far they are.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class MoveDriver(NodeContext node) : IDisposable
+public sealed class MoveDriver(NodeContext node) : IDisposable
 {
     /// <summary>Moves to this node that make early passes at a time. The others wait.</summary>
     private const int MaxCopies = 2;

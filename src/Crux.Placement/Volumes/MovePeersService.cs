@@ -1,6 +1,7 @@
+using Crux.Contracts.Instances;
 using Crux.Node.Systems;
-using Crux.Picket;
 using Crux.Picket.Volumes;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Grpc.Core;
 
@@ -37,9 +38,9 @@ internal sealed class MovePeersService(MoveDriver driver, NodeContext node) : Mo
         {
             var token = context.CancellationToken;
             if (!await requestStream.MoveNext(token) || requestStream.Current.Request is not { } request)
-                throw PlacementFault.Refused("The request names no move.");
+                throw CallFault.Refused("The request names no move.");
             var run = CopyCommands.Server(await FindDutyAsync(request, context), request)
-                ?? throw PlacementFault.Refused($"It does not allow these options of rsync: {string.Join(' ', request.Options)}.");
+                ?? throw CallFault.Refused($"It does not allow these options of rsync: {string.Join(' ', request.Options)}.");
             await using var process = await driver.Access!.StartAsync(run, token);
             await Loops.UntilFirstEndsAsync(token, ending => AnswerAsync(process, responseStream, ending), async ending =>
             {
@@ -60,7 +61,7 @@ internal sealed class MovePeersService(MoveDriver driver, NodeContext node) : Mo
         }
         catch (InstanceRefusedException problem) when (problem.InnerException is null)
         {
-            throw PlacementFault.Refused(problem.Message);
+            throw CallFault.Refused(problem.Message);
         }
         catch (Exception problem)
             when (problem is InstanceRefusedException or IOException or OperationCanceledException or InvalidOperationException)

@@ -1,6 +1,7 @@
+using Crux.Contracts.Instances;
 using Crux.Node.Systems;
-using Crux.Picket;
 using Crux.Picket.Volumes;
+using Crux.Plumbing;
 using Crux.Scheduling;
 using Grpc.Core;
 
@@ -62,7 +63,7 @@ internal sealed class VolumeReceiver(MoveDuty duty, VolumeAccess access, Semapho
                 failures = 0;
             }
             catch (Exception problem) when (!cancellationToken.IsCancellationRequested
-                && (problem is CopyException or InstanceRefusedException || PlacementFault.IsOfNetwork(problem)))
+                && (problem is CopyException or InstanceRefusedException || CallFault.IsOfNetwork(problem)))
             {
                 // What the failed pass has left is unknown.
                 _ledger = new FileLedger();

@@ -9,7 +9,7 @@ using Crux.Scheduling.Nodes;
 namespace Crux.Scheduling.Changes;
 
 /// <summary>What a changed list, lost nodes or the end of a hold would do, for <c>crux plan</c>, <c>whatif</c> and <c>hold</c>.</summary>
-internal sealed class PlanPreview
+public sealed class PlanPreview
 {
     /// <summary>Steps named for one service; the totals count all.</summary>
     private const int MaxSteps = 100;

@@ -12,7 +12,7 @@ using Crux.Scheduling.Volumes;
 namespace Crux.Scheduling.Changes;
 
 /// <summary>What proctor knows at one step, and the planner's input that follows from it.</summary>
-internal sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refusals, Instant Now, long NowUnixMs)
+public sealed record Situation(Catalog Catalog, NodeBook Book, RefusalBook Refusals, Instant Now, long NowUnixMs)
 {
     public IReadOnlyList<Absence> Absent { get; init; } = [];
 

@@ -10,7 +10,7 @@ using Crux.Scheduling.Nodes;
 namespace Crux.Scheduling.Changes;
 
 /// <summary>Answers a <see cref="StopQuery"/>: what a change that is not made yet would stop without a replacement.</summary>
-internal static class StopCheck
+public static class StopCheck
 {
     /// <param name="table">Proctor's table at the same step. It is not changed.</param>
     public static StopReply Answer(StopQuery query, Situation situation, PlanningTable table)

@@ -1,13 +1,13 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Machines.Registry;
-using Crux.Picket;
 
 namespace Crux.Scheduling.Dean;
 
 /// <summary>Compares what a node should run with what picket runs, and says what to start and stop. It does no IO.</summary>
 /// <param name="share">Null if the node has none on disk. Then no running instance is stopped before proctor has sent one.</param>
-internal sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> local)
+public sealed class DeanMachine(DeanShare? share, IReadOnlyList<WantedInstance> local)
 {
     /// <summary>How long after a request picket's list may still lack its effect, and how long after a failure it is repeated.</summary>
     public static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);

@@ -1,6 +1,6 @@
+using Crux.Contracts.Instances;
 using Crux.Intent.Hordes;
 using Crux.Intent.Lists;
-using Crux.Picket;
 
 namespace Crux.Scheduling.Dean;
 
@@ -10,7 +10,7 @@ namespace Crux.Scheduling.Dean;
 /// </summary>
 /// <param name="Stored">The accepted assignments.</param>
 /// <param name="Refused">The others of proctor's last share.</param>
-internal sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment Assignment, string Reason)> Refused)
+public sealed record DeanShare(StoredShare Stored, IReadOnlyList<(Assignment Assignment, string Reason)> Refused)
 {
     public const uint Version = 1;
 

@@ -1,5 +1,5 @@
+using Crux.Contracts.Instances;
 using Crux.Khan.Model;
-using Crux.Picket;
 
 namespace Crux.Scheduling.Dean;
 

@@ -1,10 +1,10 @@
-using Crux.Picket;
+using Crux.Contracts.Instances;
 
 namespace Crux.Scheduling.Dean;
 
 /// <summary>An instance that this node should run.</summary>
 /// <param name="Assignment">Null if it comes from the node's own list.</param>
-internal sealed record WantedInstance(InstanceSpec Spec, Assignment? Assignment)
+public sealed record WantedInstance(InstanceSpec Spec, Assignment? Assignment)
 {
     /// <summary>How many instances of other services must serve on this node first. Only for the node's own list: proctor orders the others.</summary>
     public IReadOnlyList<(string Service, int Count)> After { get; init; } = [];

@@ -1,14 +1,14 @@
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Protos.Apps;
 using Crux.Scheduling.Services;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Envoys;
 
 /// <summary>The envoys under one proctor. Each has one session, and only that session's answers count: this fences a former process of it. It does no IO.</summary>
-internal sealed class EnvoyBoard
+public sealed class EnvoyBoard
 {
     /// <summary>After the first an envoy is silent. After the second its session ends, so that another process can take over.</summary>
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(10), SessionLimit = TimeSpan.FromSeconds(30);

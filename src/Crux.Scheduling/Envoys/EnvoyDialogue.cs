@@ -6,7 +6,7 @@ using Crux.Scheduling.Services;
 namespace Crux.Scheduling.Envoys;
 
 /// <summary>What proctor asks and tells an envoy about one application. Approvals are not stored, so a new proctor asks again.</summary>
-internal sealed class EnvoyDialogue
+public sealed class EnvoyDialogue
 {
     public const uint Version = 1;
 

@@ -5,7 +5,7 @@ namespace Crux.Scheduling.Envoys;
 /// <summary>One stream of one envoy process.</summary>
 /// <param name="name">The envoy's api.</param>
 /// <param name="send">Queues an event, or with null ends the stream.</param>
-internal sealed class EnvoySession(string name, NodeId node, Action<EnvoyEvent?> send)
+public sealed class EnvoySession(string name, NodeId node, Action<EnvoyEvent?> send)
 {
     public string Name => name;
 

@@ -1,10 +1,10 @@
+using Crux.Contracts.Instances;
 using Crux.Khan.Model;
-using Crux.Picket;
 
 namespace Crux.Scheduling.Envoys;
 
 /// <summary>The manifest values that an envoy has set. No operator signs them, so a node takes only the keys that the signed statement names.</summary>
-internal static class EnvoyValues
+public static class EnvoyValues
 {
     public static string KeyOf(string service, string key) => $"{service}/{key}";
 

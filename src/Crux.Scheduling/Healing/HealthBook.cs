@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Crux.Scheduling.Healing;
 
 /// <summary>The last <see cref="ServiceHealth"/> of each service that has had trouble. <see cref="Copy"/> takes constant time.</summary>
-internal sealed class HealthBook
+public sealed class HealthBook
 {
     private ImmutableDictionary<string, ServiceHealth> _services = [];
 

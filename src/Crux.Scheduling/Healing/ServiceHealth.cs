@@ -4,7 +4,7 @@ using Crux.Khan.Planning;
 namespace Crux.Scheduling.Healing;
 
 /// <summary>What proctor has concluded from the crashes and the failed checks of one service's instances.</summary>
-internal sealed record ServiceHealth
+public sealed record ServiceHealth
 {
     public static ServiceHealth Untroubled { get; } = new();
 

@@ -1,6 +1,6 @@
+using Crux.Contracts.Info;
 using Crux.Intent.Snapshots;
 using Crux.Scheduling.Nodes;
-using Crux.Store;
 
 namespace Crux.Scheduling.Holds;
 

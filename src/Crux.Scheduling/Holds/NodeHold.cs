@@ -1,8 +1,8 @@
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Scheduling.Leases;
 using Crux.Scheduling.Nodes;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Holds;

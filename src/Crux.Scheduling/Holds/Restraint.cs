@@ -1,7 +1,7 @@
 namespace Crux.Scheduling.Holds;
 
 /// <summary>How far proctor holds back.</summary>
-internal enum Restraint
+public enum Restraint
 {
     None,
 

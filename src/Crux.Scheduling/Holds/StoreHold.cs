@@ -1,7 +1,7 @@
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Scheduling.Leases;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Holds;

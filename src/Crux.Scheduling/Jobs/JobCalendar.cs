@@ -6,7 +6,7 @@ using Crux.Scheduling.Holds;
 namespace Crux.Scheduling.Jobs;
 
 /// <summary>Decides when a job's next run begins. Runs never overlap, and all times that were missed make one run.</summary>
-internal static class JobCalendar
+public static class JobCalendar
 {
     public const uint Version = 1;
 

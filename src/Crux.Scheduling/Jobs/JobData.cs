@@ -1,6 +1,6 @@
+using Crux.Contracts.Instances;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
-using Crux.Picket;
 
 namespace Crux.Scheduling.Jobs;
 

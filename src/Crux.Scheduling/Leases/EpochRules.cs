@@ -1,14 +1,14 @@
 using System.Globalization;
 using System.Text;
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Leases;
 
 /// <summary>Chooses each proctor's epoch. An epoch never repeats, not even after a restore.</summary>
-internal static class EpochRules
+public static class EpochRules
 {
     public const uint RecordVersion = 1;
 

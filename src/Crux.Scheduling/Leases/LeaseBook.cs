@@ -1,4 +1,4 @@
-using Crux.Picket;
+using Crux.Contracts.Instances;
 using Crux.Scheduling.Nodes;
 
 namespace Crux.Scheduling.Leases;
@@ -8,7 +8,7 @@ namespace Crux.Scheduling.Leases;
 /// This alone keeps two from running at once, whatever is assigned. It needs no plan, so it never waits for one.
 /// </summary>
 /// <param name="began">When this proctor raised the epoch.</param>
-internal sealed class LeaseBook(ulong epoch, Instant began)
+public sealed class LeaseBook(ulong epoch, Instant began)
 {
     /// <summary>How long a lease holds, from the moment at which the dean asked. It outlasts an election of the flock's leader.</summary>
     public static readonly TimeSpan Length = TimeSpan.FromSeconds(20);

@@ -1,7 +1,7 @@
 namespace Crux.Scheduling.Links;
 
 /// <summary>One end of a stream of reports. After the first, a report carries only what differs from the one before.</summary>
-internal sealed class ReportCodec
+public sealed class ReportCodec
 {
     private DeanReport? _last;
 

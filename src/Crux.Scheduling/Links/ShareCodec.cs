@@ -6,7 +6,7 @@ namespace Crux.Scheduling.Links;
 /// One end of a stream of shares. After the first, a share carries only the assignments that differ from the one before.
 /// A share that is too large for one message travels in parts.
 /// </summary>
-internal sealed class ShareCodec
+public sealed class ShareCodec
 {
     private const int PartBytes = 1 << 20;
 

@@ -1,9 +1,9 @@
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Volumes;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Moves;

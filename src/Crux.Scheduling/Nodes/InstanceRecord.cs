@@ -2,7 +2,7 @@ namespace Crux.Scheduling.Nodes;
 
 /// <summary>One instance on one node, which proctor has assigned, or the dean reports, or both.</summary>
 /// <param name="Service">Empty for an instance of the node's own list.</param>
-internal sealed record InstanceRecord(NodeId Node, string Id, string Service)
+public sealed record InstanceRecord(NodeId Node, string Id, string Service)
 {
     /// <summary>Null unless it is in the node's share.</summary>
     public Assignment? Assignment { get; init; }

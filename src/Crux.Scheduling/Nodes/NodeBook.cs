@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
+using Crux.Contracts.Instances;
 using Crux.Intent;
-using Crux.Picket;
 
 namespace Crux.Scheduling.Nodes;
 
 /// <summary>The nodes that proctor knows, with their instances, volumes and callers indexed by service.</summary>
 /// <remarks>Its collections are immutable, so <see cref="Copy"/> takes constant time.</remarks>
-internal sealed class NodeBook
+public sealed class NodeBook
 {
     private NameIndex<(NodeId Node, string Id)> _instances = new();
     private NameIndex<(string Id, NodeId Node, string Path)> _volumes = new();

@@ -5,7 +5,7 @@ using Crux.Khan.Planning;
 namespace Crux.Scheduling.Nodes;
 
 /// <summary>What proctor knows of one node: what it should run, and what its dean last reported. Immutable.</summary>
-internal sealed record NodeRecord(NodeId Id, DeanReport Report)
+public sealed record NodeRecord(NodeId Id, DeanReport Report)
 {
     public NodeInventory Inventory => Report.Inventory;
 

@@ -1,14 +1,14 @@
+using Crux.Contracts.Instances;
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
 using Crux.Machines.Registry;
-using Crux.Picket;
 
 namespace Crux.Scheduling.Nodes;
 
 /// <summary>An assignment, its node, and its state as one of <see cref="InstanceStates"/>.</summary>
 /// <param name="Stage">As proctor wants it; the report has the one that the node knows.</param>
 /// <param name="Report">Null before its dean has reported it, and while its node is away.</param>
-internal sealed record PlacedInstance(NodeId Node, Assignment Assignment, string State, TrafficStage Stage, InstanceReport? Report)
+public sealed record PlacedInstance(NodeId Node, Assignment Assignment, string State, TrafficStage Stage, InstanceReport? Report)
 {
     public Slot Slot => new(Assignment.Service, Assignment.Index, Node);
 

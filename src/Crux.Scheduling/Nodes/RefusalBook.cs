@@ -4,7 +4,7 @@ using Crux.Intent;
 namespace Crux.Scheduling.Nodes;
 
 /// <summary>Remembers which node refused which service, so that it is asked again with back-off. It holds one entry for each pair.</summary>
-internal sealed class RefusalBook
+public sealed class RefusalBook
 {
     private static readonly TimeSpan FirstDelay = TimeSpan.FromSeconds(5), MaxDelay = TimeSpan.FromMinutes(2);
 

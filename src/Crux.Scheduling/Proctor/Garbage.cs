@@ -1,10 +1,10 @@
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Muster;
 using Crux.Intent.Snapshots;
 using Crux.Scheduling.Envoys;
 using Crux.Scheduling.Jobs;
 using Crux.Scheduling.Volumes;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Proctor;

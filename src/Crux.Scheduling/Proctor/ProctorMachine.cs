@@ -1,3 +1,4 @@
+using Crux.Contracts.Info;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Scheduling.Changes;
@@ -6,7 +7,6 @@ using Crux.Scheduling.Healing;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Leases;
 using Crux.Scheduling.Nodes;
-using Crux.Store;
 
 namespace Crux.Scheduling.Proctor;
 
@@ -14,7 +14,7 @@ namespace Crux.Scheduling.Proctor;
 /// Proctor's decisions during one epoch. Changes of group info and deans' reports mark the services that they touch,
 /// and a step plans only those. It does no IO. A new proctor learns the present placement from the deans.
 /// </summary>
-internal sealed class ProctorMachine
+public sealed class ProctorMachine
 {
     private readonly Signatures _signatures;
     private readonly Func<Instant, long> _unixMsOf;

@@ -1,3 +1,4 @@
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
@@ -5,7 +6,6 @@ using Crux.Khan.Planning;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Rollouts;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Proctor;

@@ -1,14 +1,14 @@
 using System.Collections.Immutable;
+using Crux.Contracts.Info;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Services;
-using Crux.Store;
 
 namespace Crux.Scheduling.Proctor;
 
 /// <summary>What the last step of one service found. Immutable: snapshots share it.</summary>
-internal sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
+public sealed record ServiceOutcome(string Name, ServiceVersions? Versions)
 {
     /// <summary>Null if no list runs it, or its version can't be read.</summary>
     public ServicePlan? Plan { get; init; }

@@ -1,3 +1,4 @@
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
@@ -12,7 +13,6 @@ using Crux.Scheduling.Moves;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Rollouts;
 using Crux.Scheduling.Services;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Proctor;

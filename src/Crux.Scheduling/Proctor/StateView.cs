@@ -8,7 +8,7 @@ using Google.Protobuf;
 namespace Crux.Scheduling.Proctor;
 
 /// <summary>Describes a snapshot for <c>crux ps</c>, <c>crux why</c> and the commands that wait.</summary>
-internal static class StateView
+public static class StateView
 {
     /// <summary>The whole answer in one message.</summary>
     public static PlacementState Of(ProctorSnapshot snapshot, StateRequest request) => Read(snapshot, request).Merge();

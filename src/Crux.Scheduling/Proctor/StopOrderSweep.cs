@@ -1,8 +1,8 @@
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Proctor;

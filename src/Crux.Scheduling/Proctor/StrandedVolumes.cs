@@ -1,5 +1,5 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
-using Crux.Picket;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Volumes;

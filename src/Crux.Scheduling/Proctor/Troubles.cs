@@ -1,6 +1,6 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
-using Crux.Picket.Kernel;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Envoys;
 using Crux.Scheduling.Holds;

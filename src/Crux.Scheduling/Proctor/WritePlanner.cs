@@ -1,8 +1,8 @@
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
-using Crux.Store;
 
 namespace Crux.Scheduling.Proctor;
 
@@ -10,7 +10,7 @@ namespace Crux.Scheduling.Proctor;
 /// Chooses proctor's next transaction. Garbage goes first, so that it never waits behind a write that a full store refuses.
 /// In a full store, results and bindings take their space from a reserve, and only new versions wait.
 /// </summary>
-internal sealed class WritePlanner
+public sealed class WritePlanner
 {
     /// <summary>A transaction takes no further group beyond these; the next one has the rest. Both suit etcd's defaults.</summary>
     private const int MaxWrites = 100, MaxBytes = 256 << 10;

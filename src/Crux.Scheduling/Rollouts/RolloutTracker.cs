@@ -1,7 +1,7 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
 using Crux.Machines.Registry;
-using Crux.Picket;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Services;

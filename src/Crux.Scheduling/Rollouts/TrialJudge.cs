@@ -1,7 +1,7 @@
+using Crux.Contracts.Instances;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
 using Crux.Machines.Registry;
-using Crux.Picket;
 using Crux.Scheduling.Nodes;
 using Crux.Scheduling.Services;
 

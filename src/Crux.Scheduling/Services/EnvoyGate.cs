@@ -1,5 +1,5 @@
+using Crux.Contracts.Instances;
 using Crux.Khan.Planning;
-using Crux.Picket;
 using Crux.Protos.Apps;
 
 namespace Crux.Scheduling.Services;
@@ -7,7 +7,7 @@ namespace Crux.Scheduling.Services;
 /// <summary>The changes that one application needs at one step, and which of them may begin.</summary>
 /// <param name="served">The indexes that have served before.</param>
 /// <param name="isSilent">Whether the envoy is dead or does not answer. A dead instance is then replaced without it.</param>
-internal sealed class EnvoyGate(ServiceFacts facts, IReadOnlyList<EnvoyChange> approved, IReadOnlySet<int> served, bool isSilent, string waitsFor)
+public sealed class EnvoyGate(ServiceFacts facts, IReadOnlyList<EnvoyChange> approved, IReadOnlySet<int> served, bool isSilent, string waitsFor)
 {
     public ServiceFacts Facts => facts;
 

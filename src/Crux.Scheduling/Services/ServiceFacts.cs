@@ -11,7 +11,7 @@ namespace Crux.Scheduling.Services;
 
 /// <summary>What proctor knows of one service at one step.</summary>
 /// <param name="Instances">Its assignments, the newest first.</param>
-internal sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versions, ServicePlan Plan, IReadOnlyList<PlacedInstance> Instances, IReadOnlyDictionary<NodeId, NodeRecord> Nodes)
+public sealed record ServiceFacts(IntentSnapshot Intent, ServiceVersions Versions, ServicePlan Plan, IReadOnlyList<PlacedInstance> Instances, IReadOnlyDictionary<NodeId, NodeRecord> Nodes)
 {
     /// <summary>What a change waits for during a hold.</summary>
     public const string Held = "the hold to end (see 'crux hold')";

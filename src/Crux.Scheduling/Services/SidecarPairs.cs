@@ -8,7 +8,7 @@ namespace Crux.Scheduling.Services;
 /// Pairs the instances of a sidecar with those of its main service. While a main instance is being replaced, an index has two.
 /// Updates of the sidecar concern only the one that stays; the other keeps the sidecar that it has until it stops.
 /// </summary>
-internal sealed class SidecarPairs
+public sealed class SidecarPairs
 {
     private readonly IReadOnlyList<PlacedInstance> _main;
     private readonly Dictionary<(int Index, NodeId Node), string> _staying;

@@ -1,11 +1,11 @@
+using Crux.Contracts.Info;
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Model;
 using Crux.Khan.Planning;
-using Crux.Picket;
 using Crux.Scheduling.Nodes;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Volumes;
@@ -14,7 +14,7 @@ namespace Crux.Scheduling.Volumes;
 /// Which node has the data of each writable mount of one service, at one step of proctor.
 /// An instance starts only after its binding is stored, so no later proctor starts it on the same path of another node.
 /// </summary>
-internal sealed class MountBook
+public sealed class MountBook
 {
     private readonly ListedService _service;
     private readonly Catalog _catalog;

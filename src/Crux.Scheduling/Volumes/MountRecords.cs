@@ -1,6 +1,6 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
-using Crux.Picket;
 using Crux.Scheduling.Nodes;
 
 namespace Crux.Scheduling.Volumes;

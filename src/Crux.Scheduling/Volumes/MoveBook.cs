@@ -1,12 +1,12 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
-using Crux.Picket;
 using Crux.Scheduling.Nodes;
 
 namespace Crux.Scheduling.Volumes;
 
 /// <summary>The moves of one service's volumes, and what the nodes report of them, at one step of proctor.</summary>
-internal sealed class MoveBook(string service, IntentSnapshot intent, NodeBook book, IEnumerable<VolumeId> bound)
+public sealed class MoveBook(string service, IntentSnapshot intent, NodeBook book, IEnumerable<VolumeId> bound)
 {
     /// <summary>The last move of each index that has a binding.</summary>
     public SortedDictionary<int, VolumeMove> Records { get; } = new(bound

@@ -1,7 +1,7 @@
+using Crux.Contracts.Info;
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Snapshots;
-using Crux.Picket;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Volumes;
@@ -15,7 +15,7 @@ public static class MoveRecords
     public static bool IsUnderWay(this VolumeMove move) => move is { Version: Version, Phase: not (MovePhase.Done or MovePhase.Undone) };
 
     /// <summary>Whether it is under way, and the old node still has the only copy that counts.</summary>
-    internal static bool CanUndo(this VolumeMove move) =>
+    public static bool CanUndo(this VolumeMove move) =>
         move is { Version: Version, Phase: MovePhase.Requested or MovePhase.Copying or MovePhase.Cutover };
 
     internal static NodeId NodeOf(ByteString id) => id.Length == NodeId.SizeBytes ? NodeId.Read(id.Span) : default;
@@ -36,7 +36,7 @@ public static class MoveRecords
 
     /// <summary>A new move; null with the reason if there can be none now.</summary>
     /// <param name="to">A node's name or id; empty to let proctor choose.</param>
-    internal static VolumeMove? TryRequest(IntentSnapshot intent, string owner, string to, long nowUnixMs, out string problem)
+    public static VolumeMove? TryRequest(IntentSnapshot intent, string owner, string to, long nowUnixMs, out string problem)
     {
         var bindings = BindingsOf(intent, owner);
         var last = intent.Moves.GetValueOrDefault(owner);
@@ -65,12 +65,12 @@ public static class MoveRecords
     }
 
     /// <param name="problem">In whole sentences.</param>
-    internal static VolumeMove Undo(this VolumeMove move, string problem) => new(move) { Phase = MovePhase.Undoing, Problem = problem };
+    public static VolumeMove Undo(this VolumeMove move, string problem) => new(move) { Phase = MovePhase.Undoing, Problem = problem };
 
     /// <summary>
     /// Replaces a record, unless another writer has been first. So a move is either undone or switched to its new node, and never both.
     /// </summary>
-    internal static InfoTransaction Store(IntentSnapshot intent, string owner, VolumeMove move, params IEnumerable<InfoWrite> bindings) => new(
+    public static InfoTransaction Store(IntentSnapshot intent, string owner, VolumeMove move, params IEnumerable<InfoWrite> bindings) => new(
         [new(IntentKeys.Moves + owner, intent.RevisionOf(IntentKeys.Moves + owner))],
         [new(IntentKeys.Moves + owner, move.ToByteArray()), .. bindings]);
 }

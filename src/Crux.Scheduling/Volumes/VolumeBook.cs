@@ -1,11 +1,11 @@
+using Crux.Contracts.Info;
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Planning;
-using Crux.Picket;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Nodes;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Scheduling.Volumes;
@@ -14,7 +14,7 @@ namespace Crux.Scheduling.Volumes;
 /// Which node each volume of one service is bound to, at one step of proctor.
 /// An instance starts only after its binding is stored, so no later proctor gives it an empty volume elsewhere.
 /// </summary>
-internal sealed class VolumeBook
+public sealed class VolumeBook
 {
     public const uint Version = 1;
 

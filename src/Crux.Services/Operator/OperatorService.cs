@@ -1,3 +1,4 @@
+using Crux.Contracts;
 using Crux.Machines.Flock.Authority;
 using Crux.Protos;
 using Crux.Services.Reeve;

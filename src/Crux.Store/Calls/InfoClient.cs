@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Crux.Plumbing;
 using Crux.Services;
 using Crux.Store.Discovery;
 using Crux.Store.Keepers;
@@ -8,7 +9,7 @@ using Grpc.Core;
 namespace Crux.Store.Calls;
 
 /// <summary>Takes a request to the store's leader, and retries through elections.</summary>
-internal sealed class InfoClient(InfoSession session, GroupInfoOptions options, MonotonicClock clock, Signal changed)
+internal sealed class InfoClient(InfoSession session, GroupInfoOptions options, MonotonicClock clock, ChangeSignal changed)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10), LongestPause = TimeSpan.FromMilliseconds(320);
 
@@ -59,7 +60,7 @@ internal sealed class InfoClient(InfoSession session, GroupInfoOptions options, 
             // Every node may have a watch, and they all break together. Their handshakes must not hold up the keepers' election.
             if (request.Changes is not null && session.Keeper.View.Replica == 0)
                 await Task.Delay(Stagger.RetryDelayOf(session.Peers.View), clock.Time, cancellationToken);
-            await Signal.WaitAsync(change, pause < Until(deadline) ? pause : Until(deadline), clock, cancellationToken);
+            await ChangeSignal.WaitAsync(change, pause < Until(deadline) ? pause : Until(deadline), clock, cancellationToken);
             pause = TimeSpan.FromTicks(Math.Clamp(2 * pause.Ticks, FirstPause.Ticks, LongestPause.Ticks));
         }
         throw GroupInfoException.Unanswered(request.Commit is not null, isUncertain, problem);
@@ -91,7 +92,7 @@ internal sealed class InfoClient(InfoSession session, GroupInfoOptions options, 
     private async Task SearchAsync(Instant deadline, CancellationToken cancellationToken)
     {
         var search = session.Locator.SearchAsync(session.Ended);
-        await Signal.WaitAsync(search, Until(deadline), clock, cancellationToken);
+        await ChangeSignal.WaitAsync(search, Until(deadline), clock, cancellationToken);
     }
 
     private async Task<Reply> AttemptAsync(Request request, Instant deadline, CancellationToken cancellationToken)

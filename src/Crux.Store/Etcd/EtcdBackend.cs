@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
+using Crux.Contracts;
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Crux.Services;
 using Crux.Store.Discovery;
 using Crux.Store.Storage;
@@ -21,7 +23,7 @@ internal sealed class EtcdBackend : IInfoBackend
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200), ProbePause = TimeSpan.FromSeconds(1);
 
     private readonly NodeContext _node;
-    private readonly Signal _changed;
+    private readonly ChangeSignal _changed;
     private readonly CancellationTokenSource _ending;
     private readonly EtcdConnection _etcd;
     private readonly EtcdRequests _requests;
@@ -31,7 +33,7 @@ internal sealed class EtcdBackend : IInfoBackend
     private volatile EtcdLayout? _layout;
     private volatile string? _problem;
 
-    public EtcdBackend(NodeContext node, Id128 uuid, EtcdOptions options, Signal changed, CancellationToken stopping)
+    public EtcdBackend(NodeContext node, Id128 uuid, EtcdOptions options, ChangeSignal changed, CancellationToken stopping)
     {
         (_node, Uuid, _changed, _root, _endpoints) = (node, uuid, changed, $"{options.Prefix}{uuid}/v1/", string.Join(", ", options.SplitEndpoints()));
         _ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);

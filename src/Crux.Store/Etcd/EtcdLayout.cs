@@ -1,4 +1,5 @@
-using Crux.Store.Recovery;
+using Crux.Contracts;
+using Crux.Contracts.Info;
 using Crux.Store.Wire;
 using Google.Protobuf;
 
@@ -13,7 +14,7 @@ namespace Crux.Store.Etcd;
 /// <param name="HeadRevision">etcd's revision of the head.</param>
 internal sealed record EtcdLayout(string Root, Birth Birth, long HeadRevision)
 {
-    public long FirstRevision => RestoreOrders.FirstRevisionOf(Birth.Generation);
+    public long FirstRevision => Generations.FirstRevisionOf(Birth.Generation);
 
     public EtcdCompare IsCurrent => IsAt(HeadOf(Root), HeadRevision);
 

@@ -1,3 +1,4 @@
+using Crux.Plumbing;
 using Crux.Store.Discovery;
 using Crux.Store.Storage;
 using Crux.Store.Wire;
@@ -6,7 +7,7 @@ namespace Crux.Store.Keepers;
 
 /// <summary>Owns this node's replica and its log file. It runs on its own thread, because it waits for the disk; a node that never had a log starts none.</summary>
 internal sealed class KeeperDriver(
-    DiskLogFile file, BirthStore births, RaftTransport transport, GroupInfoOptions options, MonotonicClock clock, InfoReporter reporter, Signal changed) : IDisposable
+    DiskLogFile file, BirthStore births, RaftTransport transport, GroupInfoOptions options, MonotonicClock clock, InfoReporter reporter, ChangeSignal changed) : IDisposable
 {
     /// <summary>With this many inputs waiting, messages are dropped and requests are told to ask again.</summary>
     private const int MaxInputs = 4096;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Crux.Machines.Registry;
+using Crux.Plumbing;
 using Crux.Store.Discovery;
 using Crux.Store.Wire;
 using Grpc.Core;
@@ -8,7 +9,7 @@ using Grpc.Core;
 namespace Crux.Store.Keepers;
 
 /// <summary>Sends Raft messages to other nodes, in order and in batches. Messages that can't be sent are dropped, and Raft repeats them.</summary>
-internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Action<NodeId, IEnumerable<RaftMessage>> receive, Signal changed, CancellationToken stopping)
+internal sealed class RaftTransport(InfoPeers peers, BirthStore births, Action<NodeId, IEnumerable<RaftMessage>> receive, ChangeSignal changed, CancellationToken stopping)
 {
     /// <summary>With this many messages waiting for one node, the oldest is dropped.</summary>
     private const int MaxQueued = 64;

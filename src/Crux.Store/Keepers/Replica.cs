@@ -1,3 +1,4 @@
+using Crux.Contracts;
 using Crux.Store.Raft;
 using Crux.Store.State;
 using Crux.Store.Storage;

@@ -1,3 +1,4 @@
+using Crux.Documents;
 using Crux.Store.Wire;
 using Grpc.Core;
 

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Crux.Documents;
+using Crux.Plumbing;
 
 namespace Crux.Store.Manifests;
 
@@ -11,7 +13,7 @@ internal sealed class ManifestMirror(IGroupInfo info, MonotonicClock clock)
     private volatile ImmutableDictionary<string, byte[]>? _documents;
     private volatile string _problem = "This node has not read group info yet. See 'crux info status'.";
 
-    public Signal Changed { get; } = new();
+    public ChangeSignal Changed { get; } = new();
 
     /// <summary>An application's document, which is empty if it has none; or why that is unknown.</summary>
     public (byte[]? Document, string? Problem) Find(string app)

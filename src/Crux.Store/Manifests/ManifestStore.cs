@@ -1,3 +1,5 @@
+using Crux.Contracts.Info;
+using Crux.Documents;
 using Crux.Node.Systems;
 using Crux.Store.Secrets;
 using Crux.Store.Wire;

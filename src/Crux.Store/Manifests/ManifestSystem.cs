@@ -1,3 +1,4 @@
+using Crux.Documents;
 using Crux.Node.Systems;
 using Crux.Services.Operator;
 using Crux.Store.Secrets;

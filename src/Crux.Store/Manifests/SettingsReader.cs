@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
+using Crux.Documents;
+using Crux.Plumbing;
 using Crux.Protos.Apps;
 using Crux.Store.Wire;
 
@@ -31,7 +33,7 @@ internal sealed class SettingsReader(string app, string name)
         try
         {
             if (Outbox.Writer.TryWrite(new FollowReply { Question = new LayerQuestion { Id = id, Key = ManifestRules.PathOf(key) } }))
-                await Signal.WaitAsync(answer.Task, AnswerLimit, clock, cancellationToken);
+                await ChangeSignal.WaitAsync(answer.Task, AnswerLimit, clock, cancellationToken);
             var told = answer.Task.IsCompleted ? await answer.Task : null;
             var layers = told?.Layers.Take(MaxLayers).Select(layer => string.Concat(layer.EnumerateRunes().Take(MaxLayerLength))) ?? [];
             return new ProcessLayers { Node = node, Name = name, Answered = told is not null, Version = told?.Version ?? 0, Layers = { layers } };

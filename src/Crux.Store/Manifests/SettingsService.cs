@@ -1,4 +1,6 @@
+using Crux.Documents;
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Crux.Protos.Apps;
 using Crux.Services;
 using Crux.Services.Trust;
@@ -62,7 +64,7 @@ internal sealed class SettingsService(ManifestSystem system, NodeContext node, I
                     await reader.Outbox.Writer.WriteAsync(reply, cancellationToken);
                 told = (document, ofEnvoys, reply);
             }
-            await Signal.WaitAsync(change, told.Reply.Values is null ? RetryPause : Timeout.InfiniteTimeSpan, node.Clock, cancellationToken);
+            await ChangeSignal.WaitAsync(change, told.Reply.Values is null ? RetryPause : Timeout.InfiniteTimeSpan, node.Clock, cancellationToken);
         }
     }
 

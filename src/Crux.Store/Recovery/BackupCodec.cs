@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Crux.Contracts;
 using Crux.Store.Wire;
 using Google.Protobuf;
 

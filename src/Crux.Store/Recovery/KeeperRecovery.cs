@@ -1,3 +1,4 @@
+using Crux.Contracts.Info;
 using Crux.Store.Discovery;
 using Crux.Store.Storage;
 using Crux.Store.Wire;
@@ -36,7 +37,7 @@ internal sealed class KeeperRecovery(InfoSession session, InfoFiles files, Monot
     {
         var self = session.AsKeeper((ulong)Random.Shared.NextInt64(1, long.MaxValue));
         var birth = new Birth { Store = order.Store, Generation = order.Generation, Order = document, Roster = new() { Keepers = { self } }, Former = { session.Births.Roster?.Keepers ?? [] } };
-        var image = new StateImage { Revision = RestoreOrders.FirstRevisionOf(order.Generation), Items = { items } };
+        var image = new StateImage { Revision = Generations.FirstRevisionOf(order.Generation), Items = { items } };
         try
         {
             LogStore.Create(files.LogOf(birth), self.Replica, new Snapshot { Index = 1, Term = 1, Roster = birth.Roster, Data = image.ToByteString() });

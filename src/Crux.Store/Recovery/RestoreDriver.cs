@@ -1,3 +1,4 @@
+using Crux.Contracts.Info;
 using Crux.Node.Systems;
 using Crux.Store.State;
 using Crux.Store.Wire;
@@ -20,7 +21,7 @@ internal sealed class RestoreDriver(GroupInfoSystem system, NodeContext node)
             var (document, items) = await ReceiveAsync(parts, cancellationToken);
             var backend = system.Backend ?? throw Refused("the flock is not sealed. Run 'crux flock seal'");
             var order = RestoreOrders.Verify(document, node, backend.Uuid) ?? throw Refused("the root key has not signed it for this flock");
-            var revision = RestoreOrders.FirstRevisionOf(order.Generation);
+            var revision = Generations.FirstRevisionOf(order.Generation);
             if (order.Generation <= backend.Describe().Generation)
                 throw Refused("another restore came first. See 'crux info status'");
             if (items.Exists(item => item.Revision < 1 || item.Revision >= revision) || items.DistinctBy(item => item.Key).Count() != items.Count)

@@ -1,4 +1,7 @@
 using System.Security.Cryptography;
+using Crux.Contracts;
+using Crux.Contracts.Info;
+using Crux.Documents;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
 using Crux.Node.Systems;
@@ -15,23 +18,16 @@ namespace Crux.Store.Recovery;
 public static class RestoreOrders
 {
     private const string Kind = "restore v1";
-    private const long RevisionsPerGeneration = 1_000_000;
-    private const long MaxGeneration = (1L << 53) / RevisionsPerGeneration;
+    private const long MaxGeneration = (1L << 53) / Generations.Revisions;
 
     /// <summary>Signs an order whose revisions lie above those of the backup and of the present store, even if the clock is behind.</summary>
     /// <param name="uuid">The flock's uuid.</param>
     public static ByteString Sign(OperatorKey root, ByteString uuid, Backup backup, StoreStatus present, DateTimeOffset now)
     {
-        var passed = Math.Max(present.Generation, Math.Max(backup.Revision, present.Revision) / RevisionsPerGeneration);
+        var passed = Math.Max(present.Generation, Math.Max(backup.Revision, present.Revision) / Generations.Revisions);
         var order = new RestoreOrder { Flock = uuid, Store = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(Id128.SizeBytes)), Generation = Math.Max(now.ToUnixTimeSeconds(), passed + 1) };
-        return ByteString.CopyFrom(SignedDocument.Sign(root, Kind, backup.FlockId, order.ToByteArray()));
+        return ByteString.CopyFrom(SignedDocument.Sign(root.Signer, Kind, backup.FlockId, order.ToByteArray()));
     }
-
-    /// <summary>The revision that a store of this generation starts at.</summary>
-    public static long FirstRevisionOf(long generation) => generation * RevisionsPerGeneration;
-
-    /// <summary>The generation in whose range a revision lies. It never falls, not even across a restore.</summary>
-    public static long GenerationOf(long revision) => revision / RevisionsPerGeneration;
 
     /// <summary>The order; null unless the root key signed it for this flock.</summary>
     internal static RestoreOrder? Verify(ByteString raw, NodeContext node, Id128 uuid) =>

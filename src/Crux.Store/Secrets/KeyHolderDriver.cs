@@ -1,4 +1,6 @@
+using Crux.Documents;
 using Crux.Node.Systems;
+using Crux.Plumbing;
 using Crux.Store.Manifests;
 using Crux.Store.Wire;
 using Google.Protobuf;
@@ -15,7 +17,7 @@ internal sealed class KeyHolderDriver(NodeContext node, IGroupInfo info, Manifes
     private static readonly TimeSpan UnusedTime = TimeSpan.FromHours(1), JoinTime = TimeSpan.FromSeconds(10);
 
     private readonly SecretKeyStore _store = new(Path.Combine(node.FlockDirectory, "secrets", "keys"));
-    private readonly Signal _holdersChanged = new();
+    private readonly ChangeSignal _holdersChanged = new();
     private Dictionary<ByteString, Instant> _unusedSince = [];
     private volatile ByteString[] _missing = [];
     private volatile string? _diskProblem;
@@ -52,7 +54,7 @@ internal sealed class KeyHolderDriver(NodeContext node, IGroupInfo info, Manifes
             {
                 // The store or the leader is away, which has its own warning.
             }
-            await Signal.WaitAsync(change, pause, node.Clock, stopping);
+            await ChangeSignal.WaitAsync(change, pause, node.Clock, stopping);
         }
     }
 

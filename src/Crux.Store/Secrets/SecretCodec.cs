@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
+using Crux.Contracts;
+using Crux.Documents;
 using Crux.Node.Security;
 using Crux.Store.Wire;
 using Google.Protobuf;
@@ -46,7 +48,7 @@ public static class SecretCodec
     /// <summary>The key of an encrypted secret; null unless it was encrypted for <paramref name="root"/>.</summary>
     public static ByteString? RecoverKey(ReadOnlySpan<byte> envelope, OperatorKey root)
     {
-        if (Read(envelope) is not { } secret || !OperatorKey.IsPublicKey(secret.EphemeralKey.Span))
+        if (Read(envelope) is not { } secret || !P256Keys.IsPublicKey(secret.EphemeralKey.Span))
             return null;
         using var own = root.ForAgreement();
         return Decrypt(Agree(own, secret.EphemeralKey.Span, secret), secret.Recovery.Span, secret.KeyId.Span) is { Length: KeyBytes } key ? ByteString.CopyFrom(key) : null;

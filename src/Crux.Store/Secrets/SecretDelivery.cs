@@ -1,3 +1,4 @@
+using Crux.Documents;
 using Crux.Node.Systems;
 using Crux.Store.Manifests;
 using Crux.Store.Wire;

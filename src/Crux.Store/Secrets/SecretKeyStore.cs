@@ -1,4 +1,4 @@
-using Crux.Node.Security;
+using Crux.Plumbing;
 using Crux.Store.Manifests;
 using Crux.Store.Storage;
 using Google.Protobuf;

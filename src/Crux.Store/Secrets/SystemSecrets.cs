@@ -1,3 +1,5 @@
+using Crux.Contracts.Info;
+using Crux.Documents;
 using Crux.Node.Systems;
 using Crux.Store.Manifests;
 using Crux.Store.Wire;

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
-using Crux.Node.Security;
-using Microsoft.Win32.SafeHandles;
+using Crux.Linux;
+using Crux.Plumbing;
 
 namespace Crux.Store.Storage;
 
@@ -33,7 +33,7 @@ internal sealed class DiskLogFile(string path) : ILogFile
         if (!File.Exists(path))
             return;
         using var file = File.OpenHandle(path, share: FileShare.ReadWrite);
-        _ = Advise(file, 0, 0, DontNeed);
+        _ = DiskSyscalls.Advise(file, 0, 0, DontNeed);
     }
 
     // Opened for each write, so that a keeper whose file was deleted stops acknowledging entries at once.
@@ -42,7 +42,7 @@ internal sealed class DiskLogFile(string path) : ILogFile
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
         RandomAccess.Write(file, bytes, offset);
         // It flushes all that is needed to read the bytes back, the file's size included, and spares a write for the time of the change.
-        while (FlushData(file) != 0)
+        while (DiskSyscalls.FlushData(file) != 0)
         {
             if (Marshal.GetLastPInvokeError() != Interrupted)
                 throw new IOException($"{path} can't be flushed: {Marshal.GetLastPInvokeErrorMessage()}.");
@@ -62,10 +62,4 @@ internal sealed class DiskLogFile(string path) : ILogFile
         File.Move(path, target, overwrite: true);
         return target;
     }
-
-    [DllImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
-    private static extern int FlushData(SafeFileHandle file);
-
-    [DllImport("libc", EntryPoint = "posix_fadvise")]
-    private static extern int Advise(SafeFileHandle file, nint offset, nint length, int advice);
 }

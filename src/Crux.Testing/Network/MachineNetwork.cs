@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Crux.Linux;
 using Crux.Node.Confab;
 
 namespace Crux.Testing.Network;

@@ -1,11 +1,11 @@
 using System.Net;
 using Crux.Cli.Api;
 using Crux.Cli.Tests.Hordes;
+using Crux.Documents;
 using Crux.Hordes;
 using Crux.Hordes.Actions;
 using Crux.Intent;
 using Crux.Intent.Lists;
-using Crux.Node.Systems;
 using Crux.Placement;
 using Google.Protobuf;
 using Grpc.Core;
@@ -44,7 +44,7 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
         using var node = await NodeConnection.OpenAsync(flock.Flock[1].SocketPath, TimeSpan.FromSeconds(90), Cancel);
         using var key = OperatorOrders.Read(flock.Flock.KeyPath);
         var body = new ListBody { Version = ListFormat.Version, Name = "plan", Source = source };
-        var late = new ApplyRequest { Document = ByteString.CopyFrom(SignedDocument.Sign(key, ListFormat.Kind, await FlockIdAsync(node), body.ToByteArray())), IfRevision = revision };
+        var late = new ApplyRequest { Document = ByteString.CopyFrom(SignedDocument.Sign(key.Signer, ListFormat.Kind, await FlockIdAsync(node), body.ToByteArray())), IfRevision = revision };
         var refusal = await Assert.ThrowsAsync<RpcException>(async () => await new Placements.PlacementsClient(node.Invoker).ApplyAsync(late, cancellationToken: Cancel));
         Assert.Contains("has just been changed", refusal.Message);
         await api.AskAsync("DELETE lists/plan");
@@ -114,7 +114,7 @@ public sealed class ApiTests(HordeFlock flock) : IClassFixture<HordeFlock>
         using var node = await NodeConnection.OpenAsync(flock.Flock[1].SocketPath, TimeSpan.FromSeconds(90), Cancel);
         using var key = OperatorOrders.Read(flock.Flock.KeyPath);
         var action = new SignedAction { Method = "/crux.placement.v1.Placements/Restart", RequestSha256 = ActionFormat.HashOf(new NameRequest { Name = "one1" }) };
-        Metadata headers = [new(ActionFormat.Header, SignedDocument.Sign(key, ActionFormat.Kind, await FlockIdAsync(node), action.ToByteArray()))];
+        Metadata headers = [new(ActionFormat.Header, SignedDocument.Sign(key.Signer, ActionFormat.Kind, await FlockIdAsync(node), action.ToByteArray()))];
         var calls = new Placements.PlacementsClient(node.Invoker);
         async Task<string> RefusalAsync(AsyncUnaryCall<IntentReply> call) => (await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync)).Message;
         Assert.Contains("for another call", await RefusalAsync(calls.RestartAsync(new() { Name = "two1" }, headers, cancellationToken: Cancel)));

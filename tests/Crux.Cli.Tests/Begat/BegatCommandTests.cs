@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using Crux.Contracts.Info;
 using Crux.Daemon;
 using Crux.Node.Tests.Systems;
 using Crux.Store;

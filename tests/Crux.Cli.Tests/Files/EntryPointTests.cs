@@ -3,8 +3,8 @@ using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
 using System.Runtime.InteropServices;
-using Crux.Pastiche.Archives;
 using Crux.Placement.Muster.Programs;
+using Crux.Plumbing.Archives;
 
 namespace Crux.Cli.Tests.Files;
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Crux.Cli.Files;
+using Crux.Contracts.Files;
 using Crux.Daemon;
 using Crux.Node.Tests.Systems;
 using Crux.Pastiche;

@@ -1,8 +1,9 @@
 using Crux.Cli.Files;
+using Crux.Contracts.Info;
 using Crux.Daemon;
+using Crux.Documents;
 using Crux.Intent.Muster;
 using Crux.Node.Security;
-using Crux.Node.Systems;
 using Crux.Node.Tests.Systems;
 using Crux.Placement.Muster;
 using Crux.Store;
@@ -110,7 +111,7 @@ public sealed class PublishTests : IAsyncDisposable
     }
 
     private static byte[] Sign(OperatorKey key, string instance, string sum, string exec = "run") => SignedDocument.Sign(
-        key, MusterRules.Kind, SystemsFlock.FlockId, new MusterRecord { Horde = "mill", Api = "web", Instance = instance, Checksum = sum, Exec = exec }.ToByteArray());
+        key.Signer, MusterRules.Kind, SystemsFlock.FlockId, new MusterRecord { Horde = "mill", Api = "web", Instance = instance, Checksum = sum, Exec = exec }.ToByteArray());
 
     private async Task SealAsync()
     {

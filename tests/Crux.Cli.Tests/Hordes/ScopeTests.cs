@@ -1,10 +1,10 @@
 using System.Text;
 using Crux.Cli.Tests.Manifests;
+using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Muster;
 using Crux.Node.Security;
-using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Placement;
 using Crux.Placement.Muster;
@@ -140,7 +140,7 @@ public sealed class ScopeTests(HordeFlock flock) : IClassFixture<HordeFlock>
             await flock.Root.RunAsync($"publish {flock.At("web.sh")} --as x1_1 {eve}", "operator", ExitCode.Refused);
         }
 
-        ByteString Sign(string kind, IMessage body) => ByteString.CopyFrom(SignedDocument.Sign(key, kind, "tests/mill", body.ToByteArray()));
+        ByteString Sign(string kind, IMessage body) => ByteString.CopyFrom(SignedDocument.Sign(key.Signer, kind, "tests/mill", body.ToByteArray()));
     }
 
     private async Task<string> FillAsync()

@@ -1,4 +1,5 @@
 using Crux.Client;
+using Crux.Documents;
 using Crux.Node.Security;
 using Crux.Node.Tests.Systems;
 using Crux.Store;
@@ -97,7 +98,7 @@ public sealed class ManifestCommandTests
         await crux.RunAsync("secret set shop4 db:password", "version 9", input: "second");
         await WhenSeenAsync($"4 {Password};4 second;");
         using var stranger = OperatorKey.Create();
-        var forged = Manifest.Sign(stranger, SystemsFlock.FlockId, new() { App = "shop4", Version = 10, Values = { ["copies"] = "666" } });
+        var forged = Manifest.Sign(stranger.Signer, SystemsFlock.FlockId, new() { App = "shop4", Version = 10, Values = { ["copies"] = "666" } });
         await flock[1].GetSystem<IGroupInfo>().CommitAsync(new([], [new(ManifestKeys.Current + "shop4", forged.Raw.ToArray())]), Cancel);
         await crux.RunAsync("manifest set shop4 a=b", "belongs to no operator", ExitCode.Refused);
         await crux.RunAsync("manifest revert shop4 7");

@@ -1,7 +1,7 @@
 using System.Text;
 using Crux.Cli.Manifests;
 using Crux.Cli.Manifests.Formats;
-using Crux.Store.Manifests;
+using Crux.Documents;
 
 namespace Crux.Cli.Tests.Manifests;
 
@@ -65,9 +65,18 @@ public sealed class SettingsFileTests
         var files =
             from encoding in new[] { Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode }
             from mark in new[] { "", "\uFEFF" }
+            where mark.Length > 0 || encoding.Equals(Encoding.UTF8)
             from ending in new[] { "\n", "\r\n", "\r" }
             select encoding.GetBytes(mark + Samples[format].ReplaceLineEndings(ending));
         Assert.All(files, bytes => Assert.Equal("open=no|rate=1.10|agent=007|db:hosts:0=Zoë # $a|db:hosts:1=b\nc|none=", Flat(TextInput.Decode(bytes, "file"), format)));
+    }
+
+    [Fact]
+    public void Latin_1_and_UTF_16_without_a_mark_are_refused_with_the_cause()
+    {
+        byte[][] files = [Encoding.Latin1.GetBytes("name=Zoë"), Encoding.Unicode.GetBytes("name=Zoe")];
+
+        Assert.All(files, bytes => Assert.Contains("not UTF-8", Assert.Throws<Failure>(() => TextInput.Decode(bytes, "file")).Message));
     }
 
     [Theory]

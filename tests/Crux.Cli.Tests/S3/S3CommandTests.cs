@@ -4,10 +4,10 @@ using System.Text.Json;
 using Amazon.S3;
 using Crux.Cli.Files;
 using Crux.Daemon;
+using Crux.Documents;
 using Crux.Intent.Muster;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
-using Crux.Node.Systems;
 using Crux.Node.Tests.Systems;
 using Crux.Placement.Muster;
 using Crux.Store;
@@ -66,8 +66,8 @@ public sealed class S3CommandTests : IAsyncDisposable
         string? ProblemOf(OperatorKey grantor, OperatorKey signer, string api, string flockId = "a/b")
         {
             var delegation = new Delegation { PublicKey = ByteString.CopyFrom(delegated.PublicKey), Apis = { "web" } };
-            var record = new MusterRecord { Api = api, Delegation = ByteString.CopyFrom(SignedDocument.Sign(grantor, MusterRules.DelegationKind, "a/b", delegation.ToByteArray())) };
-            Assert.True(SignedDocument.TryRead(SignedDocument.Sign(signer, MusterRules.Kind, flockId, record.ToByteArray()), out var document));
+            var record = new MusterRecord { Api = api, Delegation = ByteString.CopyFrom(SignedDocument.Sign(grantor.Signer, MusterRules.DelegationKind, "a/b", delegation.ToByteArray())) };
+            Assert.True(SignedDocument.TryRead(SignedDocument.Sign(signer.Signer, MusterRules.Kind, flockId, record.ToByteArray()), out var document));
             return MusterRules.FindProblem(document, record, "a/b", id => id == OperatorRoster.KeyOf(_flock.Key.PublicKey) ? OperatorRole.Operate : OperatorRole.None);
         }
 

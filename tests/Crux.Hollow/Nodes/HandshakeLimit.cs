@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Crux.Linux;
 using Crux.Node.Confab;
 
 namespace Crux.Hollow.Nodes;

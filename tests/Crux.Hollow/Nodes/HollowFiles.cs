@@ -1,8 +1,10 @@
 using System.Security.Cryptography;
+using Crux.Contracts.Files;
 using Crux.Node.Systems;
 using Crux.Pastiche;
 using Crux.Pastiche.Cache;
 using Crux.Pastiche.Holders;
+using Crux.Pastiche.Transfers;
 
 namespace Crux.Hollow.Nodes;
 

@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Protocol;
 using Crux.Picket;
-using Crux.Picket.Protocol;
 
 namespace Crux.Hollow.Nodes;
 

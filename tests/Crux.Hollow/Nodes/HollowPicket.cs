@@ -1,11 +1,13 @@
 using System.Text;
+using Crux.Contracts.Instances;
 using Crux.Hollow.Site;
+using Crux.Launcher.Disks;
+using Crux.Launcher.Protocol;
 using Crux.Machines.Registry;
 using Crux.Node.Systems;
 using Crux.Picket;
-using Crux.Picket.Disks;
-using Crux.Picket.Protocol;
-using Crux.Placement;
+using Crux.Picket.Discovery;
+using Crux.Plumbing;
 using Crux.Services;
 
 namespace Crux.Hollow.Nodes;
@@ -26,6 +28,10 @@ internal sealed class HollowPicket(NodeContext node) : INodeSystem, IPicket
     public Tally Tally { get; private set; } = new();
 
     public IReadOnlyList<VolumeStatus> Volumes => [];
+
+    public bool HasPrivateNetworks => false;
+
+    public IEnumerable<string> ContainerAttributes => [];
 
     public Task RunAsync(CancellationToken stopping)
     {

@@ -1,3 +1,4 @@
+using Crux.Linux;
 using Crux.Node.Confab;
 using Crux.Node.Tests.Flock;
 using Crux.Services.Operator;

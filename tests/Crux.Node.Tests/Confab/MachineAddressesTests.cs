@@ -1,3 +1,4 @@
+using Crux.Linux;
 using Crux.Node.Confab;
 
 namespace Crux.Node.Tests.Confab;

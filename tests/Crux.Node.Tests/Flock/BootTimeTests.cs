@@ -1,5 +1,5 @@
 using System.Globalization;
-using Crux.Node.Flock;
+using Crux.Linux;
 
 namespace Crux.Node.Tests.Flock;
 

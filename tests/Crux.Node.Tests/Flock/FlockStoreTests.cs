@@ -1,6 +1,6 @@
 using Crux.Machines.Flock.Durable;
 using Crux.Node.Flock;
-using Crux.Node.Security;
+using Crux.Plumbing;
 
 namespace Crux.Node.Tests.Flock;
 

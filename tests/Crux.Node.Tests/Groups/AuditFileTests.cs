@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Keys;
 using Crux.Node.Groups;
-using Crux.Node.Security;
+using Crux.Plumbing;
 using Crux.Services.Trust;
 
 namespace Crux.Node.Tests.Groups;

@@ -1,5 +1,5 @@
 using Crux.Node.Groups;
-using Crux.Node.Security;
+using Crux.Plumbing;
 using Crux.Services.Health;
 
 namespace Crux.Node.Tests.Groups;

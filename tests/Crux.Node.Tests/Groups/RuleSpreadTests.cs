@@ -2,6 +2,7 @@ using Crux.Machines.Trust;
 using Crux.Node.Groups;
 using Crux.Node.Security;
 using Crux.Node.Tests.Flock;
+using Crux.Plumbing;
 using Grpc.Core;
 
 namespace Crux.Node.Tests.Groups;

@@ -1,4 +1,6 @@
+using Crux.Linux;
 using Crux.Node.Security;
+using Crux.Plumbing;
 
 namespace Crux.Node.Tests.Security;
 

@@ -1,6 +1,7 @@
+using Crux.Contracts;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
-using Crux.Services;
+using Crux.Plumbing;
 using Crux.Services.Operator;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Crux.Pastiche.Archives;
+using Crux.Plumbing.Archives;
 
 namespace Crux.Pastiche.Tests.Archives;
 

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Crux.Contracts.Files;
 using Crux.Pastiche.Holders;
 
 namespace Crux.Pastiche.Tests.Holders;

@@ -1,3 +1,5 @@
+using Crux.Contracts.Files;
+using Crux.Contracts.Info;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Storage;
 using Crux.Store;

@@ -5,6 +5,7 @@ using System.Xml.Linq;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Crux.Node.Security;
+using Crux.Pastiche.Hosting;
 using Crux.Pastiche.S3;
 using Google.Protobuf;
 using Grpc.Core;

@@ -1,6 +1,7 @@
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
+using Crux.Pastiche.Hosting;
 using static Crux.Pastiche.Tests.FileFlock;
 
 namespace Crux.Pastiche.Tests.S3;

@@ -1,3 +1,4 @@
+using Crux.Contracts.Info;
 using Crux.Store;
 
 namespace Crux.Pastiche.Tests.S3;

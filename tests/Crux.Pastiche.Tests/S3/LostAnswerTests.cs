@@ -1,6 +1,7 @@
+using Crux.Contracts.Files;
+using Crux.Contracts.Info;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Storage;
-using Crux.Store;
 
 namespace Crux.Pastiche.Tests.S3;
 

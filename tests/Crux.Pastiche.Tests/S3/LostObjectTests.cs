@@ -1,4 +1,5 @@
 using Amazon.S3.Model;
+using Crux.Pastiche.Hosting;
 using Crux.Services.Operator;
 using Crux.System.Tests.Lab;
 

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Crux.Contracts.Files;
 using Crux.Pastiche.S3;
 using Crux.Pastiche.S3.Storage;
 using Crux.Store;

@@ -3,10 +3,12 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Amazon.Runtime;
 using Amazon.S3;
+using Crux.Documents;
 using Crux.Node.Security;
-using Crux.Node.Systems;
 using Crux.Node.Tests.Systems;
+using Crux.Pastiche.Hosting;
 using Crux.Pastiche.S3;
+using Crux.Pastiche.S3.Hosting;
 using Crux.Pastiche.S3.Keys;
 using Crux.Store;
 using Google.Protobuf;
@@ -61,7 +63,7 @@ public sealed class S3Flock : IAsyncLifetime
         var key = new KeyRecord { Name = "test", AccessKey = KeyFormat.NewAccessKey(), ReadOnly = isReadOnly };
         foreach (var endpoint in (await new S3Desk.S3DeskClient(Nodes.Connect(Nodes[1])).ListEndpointsAsync(new S3Empty(), cancellationToken: Cancel)).Endpoints)
             key.ForEndpoints[endpoint.Node] = KeyFormat.Encrypt(new KeySecret { SecretKey = SecretKey }, key.AccessKey, endpoint.PublicKey.Span, signer.Signer);
-        await Info.CommitAsync(new([], [new(KeyRing.Prefix + key.AccessKey, SignedDocument.Sign(signer, KeyFormat.Kind, SystemsFlock.FlockId, key.ToByteArray()))]), Cancel);
+        await Info.CommitAsync(new([], [new(KeyFormat.KeysPrefix + key.AccessKey, SignedDocument.Sign(signer.Signer, KeyFormat.Kind, SystemsFlock.FlockId, key.ToByteArray()))]), Cancel);
         return key.AccessKey;
     }
 

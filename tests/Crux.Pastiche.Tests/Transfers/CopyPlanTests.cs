@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Crux.Contracts.Files;
 using Crux.Pastiche.Transfers;
 
 namespace Crux.Pastiche.Tests.Transfers;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Crux.Picket.Launching;
-using Crux.Picket.Protocol;
+using Crux.Launcher.Launching;
+using Crux.Launcher.Protocol;
 using static Crux.Picket.Tests.Lab.PicketLab;
 
 namespace Crux.Picket.Tests.Lab;
@@ -56,7 +56,7 @@ internal sealed class LauncherLab : IAsyncDisposable
         await Node.DisposeAsync();
         await KillLauncherAsync();
         _launcher!.Dispose();
-        Launcher.KillAll(_folder);
+        LauncherHost.KillAll(_folder);
         Directory.Delete(_folder, recursive: true);
     }
 }

@@ -1,13 +1,15 @@
 using System.Formats.Tar;
 using System.Security.Cryptography;
 using System.Text;
+using Crux.Contracts.Files;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
+using Crux.Linux;
 using Crux.Machines.Registry;
 using Crux.Node.Systems;
 using Crux.Node.Tests.Systems;
-using Crux.Pastiche;
 using Crux.Picket.Dns;
-using Crux.Picket.Launching;
-using Crux.Picket.Linux;
+using Crux.Picket.Hosting;
 using Crux.Picket.Proxy;
 using Crux.System.Tests.Lab;
 
@@ -29,7 +31,7 @@ internal sealed class PicketLab : IAsyncDisposable
     };
 
     /// <summary>Whether instances get their own uids here. They don't in a user namespace with one uid.</summary>
-    public static bool IsIsolated => Libc.EffectiveUser() == 0 && InstanceUsers.Range.Count > 0;
+    public static bool IsIsolated => Libc.EffectiveUser() == 0 && ReservedUsers.Range.Count > 0;
 
     public static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -42,7 +44,7 @@ internal sealed class PicketLab : IAsyncDisposable
 
     public NodeContext Context => _nodes["n1"].Context;
 
-    public string LauncherFolder => Context.Options.Launcher ?? Launcher.FolderOf(Context.Options.StateDirectory);
+    public string LauncherFolder => Context.Options.Launcher ?? LauncherHost.FolderOf(Context.Options.StateDirectory);
 
     public static async Task<PicketLab> StartAsync()
     {
@@ -132,7 +134,7 @@ internal sealed class PicketLab : IAsyncDisposable
     /// <summary>Kills the launcher with SIGKILL, and waits until it is gone.</summary>
     public async Task KillLauncherAsync()
     {
-        var pid = Launcher.FindPid(LauncherFolder)!.Value;
+        var pid = LauncherHost.FindPid(LauncherFolder)!.Value;
         Libc.Kill(pid, Libc.SigKill);
         await UntilAsync(() => !IsAlive(pid), "the launcher to exit");
     }

@@ -1,4 +1,5 @@
 using Crux.Pastiche.Tests;
+using Crux.Picket.Hosting;
 
 namespace Crux.Picket.Tests.Lab;
 

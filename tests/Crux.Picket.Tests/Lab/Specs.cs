@@ -1,3 +1,4 @@
+using Crux.Contracts.Instances;
 using Crux.System.Tests.Lab;
 
 namespace Crux.Picket.Tests.Lab;

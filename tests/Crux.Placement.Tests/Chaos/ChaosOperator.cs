@@ -1,3 +1,4 @@
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
@@ -7,7 +8,6 @@ using Crux.Scheduling.Changes;
 using Crux.Scheduling.Holds;
 using Crux.Scheduling.Jobs;
 using Crux.Scheduling.Proctor;
-using Crux.Store;
 using Google.Protobuf;
 
 namespace Crux.Placement.Tests.Chaos;

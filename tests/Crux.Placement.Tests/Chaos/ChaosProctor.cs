@@ -1,9 +1,9 @@
+using Crux.Contracts.Info;
 using Crux.Intent.Snapshots;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling;
 using Crux.Scheduling.Leases;
 using Crux.Scheduling.Proctor;
-using Crux.Store;
 
 namespace Crux.Placement.Tests.Chaos;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
+using Crux.Contracts.Instances;
 using Crux.Intent;
-using Crux.Picket;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling;
 using Crux.Scheduling.Proctor;

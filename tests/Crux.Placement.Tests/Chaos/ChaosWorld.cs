@@ -1,8 +1,8 @@
+using Crux.Contracts.Info;
 using Crux.Intent.Snapshots;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling.Leases;
 using Crux.Scheduling.Proctor;
-using Crux.Store;
 
 namespace Crux.Placement.Tests.Chaos;
 

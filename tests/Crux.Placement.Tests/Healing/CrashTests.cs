@@ -1,4 +1,4 @@
-using Crux.Picket;
+using Crux.Contracts.Instances;
 using Crux.Placement.Tests.Simulation;
 using Crux.Scheduling.Proctor;
 

@@ -1,6 +1,6 @@
 using System.Text;
+using Crux.Contracts.Instances;
 using Crux.Intent;
-using Crux.Picket;
 using Crux.Placement.Tests.Simulation;
 
 namespace Crux.Placement.Tests.Healing;

@@ -1,17 +1,16 @@
+using Crux.Contracts.Info;
+using Crux.Contracts.Instances;
+using Crux.Documents;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Intent.Muster;
 using Crux.Intent.Snapshots;
 using Crux.Machines.Flock.Authority;
 using Crux.Node.Security;
-using Crux.Node.Systems;
-using Crux.Picket;
 using Crux.Scheduling;
 using Crux.Scheduling.Changes;
 using Crux.Scheduling.Leases;
 using Crux.Scheduling.Proctor;
-using Crux.Store;
-using Crux.Store.Manifests;
 using Google.Protobuf;
 
 namespace Crux.Placement.Tests.Simulation;
@@ -80,7 +79,7 @@ internal sealed class SimulatedFlock
     public static ServiceTable? TableOf(byte[] signed)
     {
         lock (KeyGate)
-            return ServiceTables.Sign(Key, FlockId, signed);
+            return ServiceTables.Sign(Key.Signer, FlockId, signed);
     }
 
     public static byte[] Sign(string text, OperatorKey? key = null) => Sign(ListFormat.Kind, Body(text), key);
@@ -139,7 +138,7 @@ internal sealed class SimulatedFlock
     public void SetManifest(string values, string app = "web1")
     {
         lock (KeyGate)
-            Write(ManifestKeys.Current + "web1", Manifest.Sign(Key, FlockId, new() { App = app, Version = 1, Values = { values.Split(' ').ToDictionary(it => it.Split('=')[0], it => it.Split('=')[1]) } }).Raw.ToArray());
+            Write(ManifestKeys.Current + "web1", Manifest.Sign(Key.Signer, FlockId, new() { App = app, Version = 1, Values = { values.Split(' ').ToDictionary(it => it.Split('=')[0], it => it.Split('=')[1]) } }).Raw.ToArray());
     }
 
     public string? Control(string action)
@@ -277,7 +276,7 @@ internal sealed class SimulatedFlock
     public static byte[] Sign(string kind, IMessage body, OperatorKey? key)
     {
         lock (KeyGate)
-            return SignedDocument.Sign(key ?? Key, kind, FlockId, body.ToByteArray());
+            return SignedDocument.Sign((key ?? Key).Signer, kind, FlockId, body.ToByteArray());
     }
 
     public void Commit(IReadOnlyList<InfoWrite> writes) => Proctor.Take(Store.Commit(writes), Now);

@@ -1,7 +1,7 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Lists;
 using Crux.Machines.Registry;
-using Crux.Picket;
 using Crux.Placement.Dean;
 using Crux.Scheduling;
 using Crux.Scheduling.Dean;

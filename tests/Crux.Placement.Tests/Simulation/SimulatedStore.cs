@@ -1,6 +1,6 @@
+using Crux.Contracts.Info;
 using Crux.Intent;
 using Crux.Store;
-using Crux.Store.Recovery;
 using Crux.Store.State;
 using Crux.Store.Wire;
 using Google.Protobuf;
@@ -23,7 +23,7 @@ internal sealed class SimulatedStore
     {
         var items = (backup?.Entries ?? [])
             .Select(it => new Item { Key = it.Key, Value = ByteString.CopyFrom(it.Value.Span), Revision = it.Revision });
-        var image = new StateImage { Revision = RestoreOrders.FirstRevisionOf(generation), Items = { items } };
+        var image = new StateImage { Revision = Generations.FirstRevisionOf(generation), Items = { items } };
         _state = new InfoState(image.ToByteString(), historyRevisions: 1);
     }
 

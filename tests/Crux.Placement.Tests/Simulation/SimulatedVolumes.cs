@@ -1,5 +1,5 @@
+using Crux.Contracts.Instances;
 using Crux.Intent;
-using Crux.Picket;
 using Crux.Scheduling;
 
 namespace Crux.Placement.Tests.Simulation;

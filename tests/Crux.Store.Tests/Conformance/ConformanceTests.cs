@@ -1,5 +1,6 @@
 using System.Text;
 using Crux.Client;
+using Crux.Contracts.Info;
 using Crux.Node.Security;
 using Crux.Node.Tests.Systems;
 using Crux.Store.Recovery;

@@ -1,3 +1,4 @@
+using Crux.Contracts.Info;
 using Crux.Node.Systems;
 using Crux.Store.Etcd;
 using Crux.Store.Wire;

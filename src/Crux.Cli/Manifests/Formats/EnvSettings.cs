@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Crux.Compose;
-using Crux.Store.Manifests;
+using Crux.Documents;
 
 namespace Crux.Cli.Manifests.Formats;
 

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Crux.Store.Manifests;
+using Crux.Documents;
 
 namespace Crux.Cli.Manifests.Formats;
 

@@ -1,4 +1,4 @@
-using Crux.Store.Manifests;
+using Crux.Documents;
 
 namespace Crux.Cli.Manifests.Formats;
 

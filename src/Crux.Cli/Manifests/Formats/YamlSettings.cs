@@ -1,4 +1,4 @@
-using Crux.Store.Manifests;
+using Crux.Documents;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 using YamlDotNet.RepresentationModel;

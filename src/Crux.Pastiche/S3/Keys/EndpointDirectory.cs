@@ -1,4 +1,5 @@
-using Crux.Node.Security;
+using Crux.Contracts.Info;
+using Crux.Documents;
 using Crux.Node.Systems;
 using Crux.Pastiche.Holders;
 using Crux.Store;
@@ -57,7 +58,7 @@ internal sealed class EndpointDirectory(NodeContext node, FileNetwork network, S
                 return null;
             var peer = new S3Peer.S3PeerClient(node.Peers.Connect(member));
             var answer = await peer.DescribeAsync(new S3Empty(), deadline: network.DeadlineIn(AnswerLimit), cancellationToken: cancellationToken);
-            return OperatorKey.IsPublicKey(answer.PublicKey.Span) ? new S3Endpoint(answer) { Node = member.Name, IsSelf = false } : null;
+            return P256Keys.IsPublicKey(answer.PublicKey.Span) ? new S3Endpoint(answer) { Node = member.Name, IsSelf = false } : null;
         }
         catch (Exception problem) when (PasticheFault.IsCallFailure(problem) && !cancellationToken.IsCancellationRequested)
         {

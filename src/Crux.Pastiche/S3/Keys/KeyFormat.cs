@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
+using Crux.Documents;
 using Crux.Machines.Flock.Keys;
-using Crux.Node.Systems;
 using Google.Protobuf;
 
 namespace Crux.Pastiche.S3.Keys;
@@ -12,6 +12,12 @@ public static class KeyFormat
 {
     /// <summary>The kind of a key's <see cref="SignedDocument"/>.</summary>
     public const string Kind = "s3 key v1";
+
+    /// <summary>In group info, followed by the access key.</summary>
+    public const string KeysPrefix = "crux/s3/v1/keys/";
+
+    /// <summary>Written with every key, so that two keys can't take one name at the same time.</summary>
+    public const string LockKey = "crux/s3/v1/keys-lock";
 
     private const int AccessKeyLength = 20, SecretKeyLength = 40, MaxDocumentBytes = 32 << 10;
     private const string Prefix = "CRUX", Alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";

@@ -1,10 +1,11 @@
 using System.Security.Cryptography;
 using System.Text;
+using Crux.Contracts.Info;
 using Crux.Machines.Flock.Authority;
 using Crux.Machines.Flock.Keys;
-using Crux.Node.Security;
 using Crux.Node.Systems;
 using Crux.Pastiche.Cache;
+using Crux.Plumbing;
 using Crux.Store;
 
 namespace Crux.Pastiche.S3.Keys;
@@ -13,8 +14,6 @@ namespace Crux.Pastiche.S3.Keys;
 /// <remarks>Thread-safe.</remarks>
 internal sealed class KeyRing : IDisposable
 {
-    public const string Prefix = "crux/s3/v1/keys/";
-
     /// <summary>Look-ups at once; others wait. Callers are not authenticated yet, and the node's other systems need group info too.</summary>
     private const int MaxLookups = 4;
 
@@ -61,7 +60,7 @@ internal sealed class KeyRing : IDisposable
         await _lookups.WaitAsync(cancellationToken);
         try
         {
-            return KeyFormat.IsAccessKey(accessKey) ? await _node.Get<IGroupInfo>().GetAsync(Prefix + accessKey, cancellationToken) : null;
+            return KeyFormat.IsAccessKey(accessKey) ? await _node.Get<IGroupInfo>().GetAsync(KeyFormat.KeysPrefix + accessKey, cancellationToken) : null;
         }
         finally
         {

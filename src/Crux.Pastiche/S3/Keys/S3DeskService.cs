@@ -1,3 +1,5 @@
+using Crux.Contracts.Info;
+using Crux.Documents;
 using Crux.Node.Systems;
 using Crux.Store;
 using Google.Protobuf;
@@ -8,9 +10,6 @@ namespace Crux.Pastiche.S3.Keys;
 /// <summary>Serves <c>crux s3</c>.</summary>
 internal sealed class S3DeskService(NodeContext node, EndpointDirectory endpoints) : S3Desk.S3DeskBase
 {
-    /// <summary>Written with every key, so that two keys can't take one name at the same time.</summary>
-    public const string LockKey = "crux/s3/v1/keys-lock";
-
     private const int MaxAttempts = 10;
 
     private readonly IGroupInfo _info = node.Get<IGroupInfo>();
@@ -32,10 +31,10 @@ internal sealed class S3DeskService(NodeContext node, EndpointDirectory endpoint
             throw PasticheFault.Invalid("The S3 key is malformed or too large. Compare 'crux --version' with 'fulcrum --version'.");
         if (ProblemOf(document) is { } problem)
             throw new RpcException(new Status(StatusCode.PermissionDenied, $"The S3 key was not stored: {problem}. See 'crux operator list'."));
-        InfoWrite[] writes = [new(KeyRing.Prefix + record.AccessKey, request.Document.ToByteArray()), new(LockKey, [])];
+        InfoWrite[] writes = [new(KeyFormat.KeysPrefix + record.AccessKey, request.Document.ToByteArray()), new(KeyFormat.LockKey, [])];
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            var unchanged = new InfoCondition(LockKey, (await _info.GetAsync(LockKey, context.CancellationToken))?.Revision ?? 0);
+            var unchanged = new InfoCondition(KeyFormat.LockKey, (await _info.GetAsync(KeyFormat.LockKey, context.CancellationToken))?.Revision ?? 0);
             var others = (await ReadKeysAsync(context.CancellationToken)).FindAll(key => key.Record.AccessKey != record.AccessKey);
             if (others.Exists(key => key.Record.Name == record.Name))
                 throw PasticheFault.Refused($"There is an S3 key named {record.Name} already. Choose another name, or run 'crux s3 key rm {record.Name}' first.");
@@ -61,7 +60,7 @@ internal sealed class S3DeskService(NodeContext node, EndpointDirectory endpoint
     private async Task<List<(InfoEntry Entry, SignedDocument Document, KeyRecord Record)>> ReadKeysAsync(CancellationToken cancellationToken)
     {
         var keys = new List<(InfoEntry, SignedDocument, KeyRecord)>();
-        foreach (var entry in (await _info.ListAsync(KeyRing.Prefix, cancellationToken)).Entries)
+        foreach (var entry in (await _info.ListAsync(KeyFormat.KeysPrefix, cancellationToken)).Entries)
         {
             if (KeyFormat.TryRead(entry.Value, out var document, out var record))
                 keys.Add((entry, document, record));

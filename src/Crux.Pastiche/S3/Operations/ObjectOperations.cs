@@ -1,5 +1,7 @@
 using System.Xml.Linq;
+using Crux.Contracts.Files;
 using Crux.Pastiche.Cache;
+using Crux.Pastiche.Hosting;
 using Crux.Pastiche.S3.Protocol;
 using Crux.Pastiche.S3.Storage;
 using Crux.Pastiche.Transfers;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Xml.Linq;
 using Crux.Pastiche.Cache;
+using Crux.Pastiche.Hosting;
 using Crux.Pastiche.S3.Protocol;
 using Crux.Pastiche.S3.Storage;
 using Crux.Pastiche.Transfers;

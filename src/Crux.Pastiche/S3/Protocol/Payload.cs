@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Globalization;
+using Crux.Contracts.Files;
 using Microsoft.AspNetCore.Http;
 
 namespace Crux.Pastiche.S3.Protocol;

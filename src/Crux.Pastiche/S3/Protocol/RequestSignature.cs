@@ -1,4 +1,5 @@
 using System.Globalization;
+using Crux.Contracts.Files;
 using Microsoft.AspNetCore.Http;
 
 namespace Crux.Pastiche.S3.Protocol;

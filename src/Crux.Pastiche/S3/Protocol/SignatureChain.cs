@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Crux.Contracts.Files;
 
 namespace Crux.Pastiche.S3.Protocol;
 

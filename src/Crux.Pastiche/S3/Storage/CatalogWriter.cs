@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using Crux.Contracts.Info;
 using Crux.Store;
 using Google.Protobuf;
 

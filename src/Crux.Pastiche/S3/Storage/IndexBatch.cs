@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Crux.Contracts.Info;
 using Crux.Store;
 
 namespace Crux.Pastiche.S3.Storage;

@@ -1,3 +1,4 @@
+using Crux.Contracts.Files;
 using Google.Protobuf;
 
 namespace Crux.Pastiche.S3.Storage;

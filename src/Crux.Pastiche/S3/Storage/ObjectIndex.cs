@@ -1,3 +1,5 @@
+using Crux.Contracts.Files;
+using Crux.Contracts.Info;
 using Crux.Store;
 using Google.Protobuf;
 using static Crux.Pastiche.S3.Storage.ObjectEdit;

@@ -1,7 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
+using Crux.Contracts.Files;
 using Crux.Machines.Flock.Keys;
 using Crux.Pastiche.Cache;
+using Crux.Pastiche.Hosting;
 using Crux.Pastiche.S3.Protocol;
 using Crux.Pastiche.Transfers;
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
+using Crux.Contracts.Files;
 using Crux.Store;
 using Google.Protobuf;
 

@@ -1,4 +1,4 @@
-using Crux.Store;
+using Crux.Contracts.Info;
 
 namespace Crux.Pastiche.S3.Storage;
 

@@ -2,9 +2,11 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Security.Cryptography;
-using Crux.Node.Security;
+using Crux.Linux;
 using Crux.Pastiche.Cache;
+using Crux.Pastiche.Hosting;
 using Crux.Pastiche.S3.Protocol;
+using Crux.Plumbing;
 using Google.Protobuf;
 using Microsoft.Win32.SafeHandles;
 

@@ -1,5 +1,5 @@
+using Crux.Contracts.Files;
 using Crux.Intent.Muster;
-using Crux.Pastiche;
 
 namespace Crux.Placement.Muster.Programs;
 

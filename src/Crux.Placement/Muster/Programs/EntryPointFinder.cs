@@ -1,4 +1,5 @@
-using Crux.Pastiche.Archives;
+using Crux.Contracts.Files;
+using Crux.Plumbing.Archives;
 
 namespace Crux.Placement.Muster.Programs;
 
@@ -61,7 +62,7 @@ public sealed class EntryPointFinder(ArtifactTree tree, string path)
 
     private static string Normalize(string exec) => Path.IsPathRooted(exec) || exec.Split('/').Contains("..")
         ? throw Wrong($"--exec {exec} is not inside what is published. Give a path relative to its top, such as --exec bin/server.")
-        : ArtifactTree.Normalize(exec);
+        : ArtifactPath.Normalize(exec);
 
     private static byte[] HeadOf(ArtifactEntry file)
     {

@@ -1,0 +1,20 @@
+namespace Crux.Contracts.Instances;
+
+/// <summary>The <see cref="ProtocolVersion"/> that a launcher needs to obey all of a spec.</summary>
+public static class SpecVersion
+{
+    /// <summary>The fields of a spec that the release before does not know.</summary>
+    private static readonly Func<InstanceSpec, bool>[] NewFields =
+    [
+        spec => spec is { Confined: true, PrivateNetwork: true },
+        spec => spec.MaxProcesses > 0,
+        spec => spec.StartAttempts > 0,
+        spec => spec.Volumes.Any(volume => volume.ReadOnly),
+        spec => spec.Files.Any(file => file.Owner is not null),
+        spec => spec.Container is { ReadOnly: true } or { NoFileLinks: true },
+        spec => spec.Container is { DroppedCapabilities.Count: > 0 } or { FileFolders.Count: > 0 },
+        spec => spec.Container?.Tmpfs.Any(it => it.HasMode || it.Owner is not null || it.NoExec || it.ReadOnly) is true,
+    ];
+
+    public static uint NeededBy(InstanceSpec spec) => NewFields.Any(isSet => isSet(spec)) ? ProtocolVersion.Current : ProtocolVersion.Oldest;
+}

@@ -1,0 +1,103 @@
+using System.Net.Security;
+using System.Net.Sockets;
+
+namespace Crux.Gateway;
+
+/// <summary>A TCP connection, with or without TLS. It owns its socket.</summary>
+public sealed class SocketEnd(Socket socket) : ConnectionEnd
+{
+    private const int KeepAliveSeconds = 60;
+
+    private RecordStream? _records;
+    private SslStream? _tls;
+    private long _usedMs = Environment.TickCount64;
+    private volatile bool _awaitsAnswer;
+
+    internal Socket Socket => socket;
+
+    internal SslStream Tls => _tls ?? throw new InvalidOperationException("The connection has no TLS.");
+
+    /// <summary>Whether the other side has ended its direction.</summary>
+    internal bool HasPeerEnded { get; private set; }
+
+    /// <inheritdoc/>
+    public override void Reset() => socket.Close(timeout: 0);
+
+    /// <summary>Whether the other side has sent last, and nothing has moved since.</summary>
+    internal bool IsIdleFor(TimeSpan time) => !_awaitsAnswer && Environment.TickCount64 - Volatile.Read(ref _usedMs) >= time.TotalMilliseconds;
+
+    /// <summary>Puts TLS on the connected socket. The caller does the handshake.</summary>
+    internal SslStream Encrypt()
+    {
+        socket.NoDelay = true;
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+        return _tls = new SslStream(_records = new RecordStream(socket));
+    }
+
+    /// <summary>As <see cref="ConnectionEnd.ReadAsync"/>.</summary>
+    internal async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        if (_tls is null)
+            return await socket.ReceiveAsync(buffer, cancellationToken);
+        int total = 0, count;
+        do
+            total += count = await _tls.ReadAsync(buffer[total..], cancellationToken);
+        while (count > 0 && total < buffer.Length && _records!.HasRecord);
+        return total;
+    }
+
+    /// <summary>Sends both, under TLS with one system call.</summary>
+    internal async ValueTask SendAsync(ReadOnlyMemory<byte> head, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    {
+        if (_tls is null)
+        {
+            while (!head.IsEmpty)
+                head = head[await socket.SendAsync(head, cancellationToken)..];
+            while (!data.IsEmpty)
+                data = data[await socket.SendAsync(data, cancellationToken)..];
+            return;
+        }
+        _records!.BeginBatch();
+        if (!head.IsEmpty)
+            await _tls.WriteAsync(head, cancellationToken);
+        if (!data.IsEmpty)
+            await _tls.WriteAsync(data, cancellationToken);
+        await _records.SendBatchAsync(cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    protected override void Close()
+    {
+        _tls?.Dispose();
+        _records?.Dispose();
+        socket.Dispose();
+    }
+
+    /// <inheritdoc/>
+    protected override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        var count = await ReceiveAsync(buffer, cancellationToken);
+        HasPeerEnded = count == 0 && !buffer.IsEmpty;
+        NoteUse(awaitsAnswer: false);
+        return count;
+    }
+
+    /// <inheritdoc/>
+    protected override async ValueTask WriteAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    {
+        NoteUse(awaitsAnswer: true);
+        if (!data.IsEmpty)
+            await SendAsync(default, data, cancellationToken);
+        else if (_tls is not null)
+            await _tls.ShutdownAsync();
+        else
+            socket.Shutdown(SocketShutdown.Send);
+    }
+
+    private void NoteUse(bool awaitsAnswer)
+    {
+        _awaitsAnswer = awaitsAnswer;
+        Volatile.Write(ref _usedMs, Environment.TickCount64);
+    }
+}

@@ -1,0 +1,192 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Launching;
+using Crux.Launcher.Networks;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
+using Microsoft.Win32.SafeHandles;
+
+namespace Crux.Launcher.Containers;
+
+/// <summary>Prepares the mounts and the command for the processes of one container.</summary>
+/// <remarks>
+/// crun itself runs in the container's user namespace, so nothing in an image or a spec is mounted or run with the machine's root rights.
+/// The <c>Prepare</c> methods run inside <see cref="MountView.Enter"/>, and their mounts end with the process.
+/// </remarks>
+public sealed class Container(LauncherSite site, StoredSpec stored, InstanceFolder folder, string socketFolder)
+{
+    public const string Runtime = "crun";
+
+    private const string Name = "instance", PortSetting = "net.ipv4.ip_unprivileged_port_start";
+    private const nuint NoSetuidOrDevices = 2 | 4;
+    private const int Lazily = 2;
+
+    private static readonly string[] SharedPaths = ["/sys", "/etc/hosts", "/etc/resolv.conf"];
+
+    private readonly WritableLayer _layer = new(folder);
+    private UnpackedImage? _image;
+
+    private string Bundle => Path.Combine(folder.Scratch, "bundle");
+
+    private string State => folder.RuntimeState;
+
+    /// <summary>Why this machine can't run the container; null if it can.</summary>
+    public static string? FindObstacle(InstanceSpec spec, Isolation isolation)
+    {
+        if (Spawner.FindTool(Runtime) is null)
+            return "This machine has no crun. Run 'apt-get install crun'.";
+        if (!isolation.Mounts || !UserBlocks.AreAvailable)
+            return "Containers need a launcher that runs as the machine's root. Run 'systemctl enable --now fulcrum-launcher'.";
+        if (spec.Container is { Init: true } && ContainerInit.FindProgram() is null)
+            return ContainerInit.Missing;
+        var first = int.Parse(File.ReadAllText($"/proc/sys/{PortSetting.Replace('.', '/')}"), CultureInfo.InvariantCulture);
+        return spec.Ports.FirstOrDefault(port => !spec.PrivateNetwork && port.Number > 0 && port.Number < first) is { } low
+            ? $"A container can't listen on port {low.Number} here. Add 'network private', "
+                + $"use a port from {first} up, or run 'sysctl {PortSetting}={low.Number}' on the node."
+            : null;
+    }
+
+    /// <summary>Gives a spec its image's check, if it asks for that. The image must be unpacked.</summary>
+    /// <exception cref="InstanceRefusedException">The image or its check can't be used.</exception>
+    public static void AddImageCheck(InstanceSpec spec, ArtifactStore artifacts)
+    {
+        if (spec is { Check: null, Container.ImageCheck: not ImageCheckUse.Never })
+            spec.Check = ImageCheck.Read(Refusing(() => new UnpackedImage(artifacts, spec)).Config.Run, spec.Container);
+    }
+
+    /// <summary>Reads the image once. The first call must be outside the instance's view.</summary>
+    /// <exception cref="InstanceRefusedException">The image can't be used.</exception>
+    public UnpackedImage Load() => _image ??= Refusing(() => new UnpackedImage(site.Artifacts, stored.Start.Spec));
+
+    /// <summary>Discards what the runtime knew of the last run, and opens what <see cref="PrepareRun"/> mounts.</summary>
+    /// <exception cref="InstanceRefusedException">The node does not consent to what the container asks for.</exception>
+    public RunSources Reset()
+    {
+        if (!ReservedUsers.IsInBlock(stored.User) || !site.Isolation.Mounts || stored.User % UserBlocks.Size != 0)
+            throw new InstanceRefusedException("The instance has no block of uids, which a container needs.");
+        site.Trash.Add(State);
+        Directory.CreateDirectory(Bundle);
+        Directory.CreateDirectory(folder.Files);
+        foreach (var path in stored.Start.Spec.Container?.FileFolders.AsEnumerable() ?? [])
+            Directory.CreateDirectory(folder.Files + path);
+        _layer.Prepare(stored.User);
+        Own(Directory.CreateDirectory(State, Modes.Private).FullName);
+        var image = UserNamespace.Detach(Load().Source);
+        try
+        {
+            return new(image, HostMounts.Open(stored.Start.Spec.Container ?? new(), site.Consent));
+        }
+        catch
+        {
+            image.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Returns the command that runs the container, passes signals on to it, and exits as it does.</summary>
+    /// <param name="network">Its private network, which this thread has entered; null on the machine's.</param>
+    public string[] PrepareRun(RunSources sources, Invocation invocation, StandardStreams streams, PrivateNetwork? network)
+    {
+        var spec = stored.Start.Spec;
+        // A sidecar has its own uids, and so no rights over the network. It can't mount that network's /sys either.
+        var own = SidecarRules.SharesNetwork(spec) ? null : network;
+        using var users = own is null ? UserNamespace.Create(stored.User, site.Isolation.Group) : NetworkNamespace.OwnerOf(own.Handle);
+        IEnumerable<(string Source, string Target)> shared = network is null ? SharedPaths.Select(path => (path, path))
+            : own is null ? NameFiles.Of(folder).Append(("/sys", "/sys"))
+            : NameFiles.Of(folder);
+        var crun = Enter(users);
+        var root = MountRoot(sources.Image, users);
+        foreach (var path in FilePlaces.Linked(spec))
+            Link(root, path);
+        // Every user of the container may open /dev/stdout.
+        File.SetUnixFileMode(streams.Output, Modes.Open);
+        var container = spec.Container ?? new();
+        var replaced = spec.Files.Select(file => file.Path).Concat(container.Mounts.Select(mount => mount.Target));
+        List<BindMount> binds =
+        [
+            new(folder.Work, ContainerPaths.Work, IsWritable: !container.ReadOnly),
+            new(folder.Files, ContainerPaths.Files, false),
+            new(socketFolder, ContainerPaths.Node, false),
+            .. shared.Where(it => Libc.RealPath(it.Source) is not null && !replaced.Contains(it.Target))
+                .Select(it => new BindMount(it.Source, it.Target, false)),
+            .. FilePlaces.Mounted(spec).Select(path => new BindMount(folder.Files + path, path, false)),
+            .. SidecarRules.AllVolumesOf(spec)
+                .Select(it => new BindMount(site.Volumes.PathOf(SidecarRules.IdOf(spec, it)), ContainerPaths.Of(it), !it.ReadOnly)),
+            .. sources.Host.Attach(Bundle, users, stored.User),
+        ];
+        if (container.Init)
+            binds.Add(new(ContainerInit.FindProgram() ?? throw new InstanceRefusedException(ContainerInit.Missing), ContainerPaths.Init, false));
+        var bundle = RuntimeConfig.Bundle(container, ProcessOf(invocation, isMain: true), root.Root, binds);
+        if (network is not null)
+            RuntimeConfig.AddPrivateNetwork(bundle, NetworkLayout.HostNameOf(spec), mountsSys: own is not null);
+        File.WriteAllText(Path.Combine(Bundle, "config.json"), bundle.ToJsonString());
+        return [.. crun, "run", "--bundle", Bundle, Name];
+    }
+
+    /// <summary>Returns the command that runs a further process in the container of <paramref name="main"/>.</summary>
+    public string[] PrepareExec(ProcessHandle main, Invocation invocation)
+    {
+        using var users = UserNamespace.Of(main, stored.User) ?? throw new InstanceRefusedException("the container is not running yet");
+        var (crun, process) = (Enter(users), Path.Combine(Bundle, "process.json"));
+        var json = ProcessOf(invocation, isMain: false);
+        var terminal = invocation.Console?.AddTo(json) ?? [];
+        File.WriteAllText(process, json.ToJsonString());
+        return [.. crun, "exec", .. terminal, "--process", process, Name];
+    }
+
+    private static T Refusing<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (InvalidDataException problem)
+        {
+            throw new InstanceRefusedException($"The image can't be run. {problem.Message}");
+        }
+    }
+
+    private JsonObject ProcessOf(Invocation invocation, bool isMain) =>
+        RuntimeConfig.Process(stored.Start.Spec, Load(), invocation, isMain);
+
+    private void Own(string path) => Libc.GiveTo(path, stored.User, stored.User);
+
+    // Returns the start of a command that runs crun as the container's root.
+    private string[] Enter(SafeFileHandle users)
+    {
+        Libc.Demand(Libc.Mount("tmpfs", Bundle, "tmpfs", NoSetuidOrDevices, "mode=755,size=16m"), $"mount {Bundle}");
+        var path = Path.Combine(Bundle, "users");
+        File.WriteAllBytes(path, []);
+        MountView.Attach(users, path);
+        // crun refuses some machines that have both versions of cgroups, although the launcher manages them.
+        _ = Libc.Unmount("/sys/fs/cgroup/unified", Lazily);
+        return [Spawner.Tool("nsenter"), $"--user={path}", "--setuid=0", "--setgid=0", "--", Spawner.Tool(Runtime), "--root", State, "--cgroup-manager=disabled"];
+    }
+
+    private RootedTree MountRoot(SafeFileHandle image, SafeFileHandle users)
+    {
+        var bundle = new DirectoryInfo(Bundle);
+        var (lower, root) = (bundle.CreateSubdirectory("image").FullName, bundle.CreateSubdirectory("rootfs").FullName);
+        UserNamespace.AttachMapped(image, users, lower);
+        OverlayMount.Mount(Load().Trees.Select(tree => Path.Join(lower, tree)), _layer.Root, root, obeysFiles: Load().HasFileCapabilities);
+        // It shows the layers of all images, and the container's root could read them.
+        OverlayMount.Unmount(lower);
+        // Without room for its work directory, overlayfs mounts read-only and reports success.
+        return Libc.IsReadOnly(root)
+            ? throw new IOException($"Can't write to {_layer.Root}. Free some space on its disk: see 'crux node disk'.")
+            : new RootedTree(root);
+    }
+
+    private void Link(RootedTree root, string path)
+    {
+        var place = Refusing(() => root.Resolve(path, followLast: false));
+        // There is the link of an earlier run, or a file that the program has put in its place, which must last.
+        if (_layer.HasChanged(place[root.Root.Length..]))
+            return;
+        RawFiles.CreateDirectory(Path.GetDirectoryName(place)!, created: Own);
+        RootedTree.Remove(place);
+        RawFiles.CreateLink(place, ContainerPaths.Files + path);
+        Own(place);
+    }
+}

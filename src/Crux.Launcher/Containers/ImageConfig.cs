@@ -1,0 +1,78 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Crux.Contracts.Files;
+
+namespace Crux.Launcher.Containers;
+
+/// <summary>The configuration of an OCI image. Its checksum is the image's id, and covers the content of all layers.</summary>
+public sealed class ImageConfig
+{
+    /// <summary>A larger configuration or manifest, or an image with more layers, is refused.</summary>
+    public const int MaxBytes = 4 << 20, MaxLayers = 128;
+
+    private const int FirstRealTimeSignal = 34;
+
+    private static readonly string[] Signals =
+        ["", "HUP", "INT", "QUIT", "ILL", "TRAP", "ABRT", "BUS", "FPE", "KILL", "USR1", "SEGV", "USR2", "PIPE", "ALRM", "TERM", "STKFLT", "CHLD", "CONT", "STOP", "TSTP", "TTIN", "TTOU", "URG", "XCPU", "XFSZ", "VTALRM", "PROF", "WINCH", "IO", "PWR"];
+
+    private ImageConfig(JsonNode? json)
+    {
+        if ((string?)json?["os"] is var system && system != "linux")
+            throw new InvalidDataException($"It is an image for {system ?? "no operating system"}, not for Linux.");
+        var run = Run = json!["config"];
+        (Entrypoint, Command, Environment) = (Strings(run?[nameof(Entrypoint)]), Strings(run?["Cmd"]), Strings(run?["Env"]));
+        (User, Directory, StopSignal) = ((string?)run?[nameof(User)] ?? "", "/" + ((string?)run?["WorkingDir"])?.TrimStart('/'), SignalOf((string?)run?[nameof(StopSignal)] ?? ""));
+        (Arch, Layers) = (ArchOf((string?)json["architecture"] ?? ""), [.. Strings(json["rootfs"]?["diff_ids"]).Select(Checksum.Parse)]);
+        if (Layers.Count is 0 or > MaxLayers)
+            throw new InvalidDataException($"It has {Layers.Count} layers, and needs from 1 to {MaxLayers}.");
+    }
+
+    /// <summary>The processor, spelled like a node's attribute <c>arch</c>.</summary>
+    public string Arch { get; }
+
+    /// <summary>The checksums of the uncompressed layers, lowest first.</summary>
+    public IReadOnlyList<Checksum> Layers { get; }
+
+    /// <summary>Its <c>config</c> object, for what is read only on demand.</summary>
+    internal JsonNode? Run { get; }
+
+    internal IReadOnlyList<string> Entrypoint { get; }
+
+    internal IReadOnlyList<string> Command { get; }
+
+    internal IReadOnlyList<string> Environment { get; }
+
+    internal string User { get; }
+
+    internal string Directory { get; }
+
+    /// <summary>0 if the image names none.</summary>
+    internal int StopSignal { get; }
+
+    /// <summary>Reads the rest of a seekable stream.</summary>
+    /// <exception cref="InvalidDataException">It is not the configuration of a Linux image.</exception>
+    public static ImageConfig Read(Stream json)
+    {
+        try
+        {
+            return json.Length <= MaxBytes ? new(JsonNode.Parse(json)) : throw new InvalidDataException($"Its configuration is larger than {MaxBytes >> 20} MiB.");
+        }
+        catch (Exception problem) when (problem is JsonException or InvalidOperationException or FormatException or ArgumentException)
+        {
+            throw new InvalidDataException($"Its configuration is malformed: {problem.Message}");
+        }
+    }
+
+    /// <summary>A node's <c>arch</c> for an architecture as images name it.</summary>
+    public static string ArchOf(string architecture) => architecture switch { "amd64" => "x64", "386" => "x86", _ => architecture };
+
+    internal static string[] Strings(JsonNode? array) => [.. array?.AsArray().Select(item => (string?)item ?? "") ?? []];
+
+    private static int SignalOf(string text) => text.ToUpperInvariant().Replace("SIG", "", StringComparison.Ordinal).Split('+') switch
+    {
+        ["RTMIN", var offset] when byte.TryParse(offset, CultureInfo.InvariantCulture, out var number) => FirstRealTimeSignal + number,
+        [var name] => byte.TryParse(name, CultureInfo.InvariantCulture, out var number) ? number : Math.Max(0, Array.IndexOf(Signals, name)),
+        _ => 0,
+    };
+}

@@ -1,0 +1,65 @@
+using Crux.Contracts.Instances;
+
+namespace Crux.Launcher.Networks;
+
+/// <summary>The addresses and names inside a private network. It does no IO.</summary>
+public static class NetworkLayout
+{
+    /// <summary>The next hop of every instance. No interface has this address; it is also the source of calls from the node's loopback.</summary>
+    public const string Router = "169.254.1.1";
+
+    /// <summary>Clouds hand out a machine's credentials at such an address.</summary>
+    public const string LinkLocal = "169.254.0.0/16";
+
+    /// <summary>The name server. Docker's has the same address, which some images rely on.</summary>
+    public const string Resolver = "127.0.0.11";
+
+    /// <summary>Holds one address for each name of <c>uses</c>.</summary>
+    public const string NameRange = "127.77.0.0/24";
+
+    /// <summary>The port that the gateway really has at <see cref="Resolver"/>. No protocol uses it, so programs may listen on any other.</summary>
+    public const int GatewayPort = 4;
+
+    private const uint NameBase = 0x7F4D_0000;
+
+    /// <summary>The names of an instance's <c>uses</c>, each with its address.</summary>
+    public static IEnumerable<(UseSpec Use, NetAddress Address)> NamesOf(InstanceSpec spec) =>
+        NamePlaces.Of(spec).Select(it => (it.Use, NetAddress.V4(NameBase + it.Place, 0)));
+
+    /// <summary>The <c>uses</c> to which a connection to <paramref name="destination"/> belongs; null if there is none.</summary>
+    public static UseSpec? UseAt(InstanceSpec spec, NetAddress destination) =>
+        spec.Uses.FirstOrDefault(use => use.Address.Length > 0 && use.Address == destination.ToString())
+        ?? NamesOf(spec).FirstOrDefault(it => it.Address == destination.WithPort(0)).Use;
+
+    public static bool ReachesLinkLocal(InstanceSpec spec) => !spec.Confined || spec.LinkLocal;
+
+    /// <summary>The host name of a container.</summary>
+    public static string HostNameOf(InstanceSpec spec)
+    {
+        const int MaxApiLength = 50;
+        if (spec.HostName.Length > 0)
+            return spec.HostName;
+        var api = HordeNames.LocalOf(InstanceName.Parse(spec.Instance).Api);
+        return $"{string.Concat(api.Take(MaxApiLength).Select(c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '-'))}-{spec.Index}";
+    }
+
+    /// <summary>The instance's <c>/etc/hosts</c>: its own names, then the machine's lines that name none of them.</summary>
+    public static string Hosts(InstanceSpec spec, string hostName, string address, IEnumerable<string> machine)
+    {
+        var own = NamesOf(spec).Select(it => (Address: $"{it.Address.ToIPAddress()}", it.Use.Name)).ToList();
+        own.AddRange(spec.Hosts.Select(host => (host.Address.Length > 0 ? host.Address : address, host.Name)));
+        if (own.TrueForAll(it => it.Name != hostName) && hostName != "localhost")
+            own.Add((address, hostName));
+        var names = own.Select(it => it.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var others = machine.Where(line => !WordsOf(line).Any(names.Contains));
+        string[] lines = ["127.0.0.1 localhost", .. own.Select(it => $"{it.Address} {it.Name}"), .. others];
+        return string.Join('\n', lines) + '\n';
+    }
+
+    /// <summary>The instance's <c>/etc/resolv.conf</c>: the machine's, with the gateway as the only server.</summary>
+    public static string ResolverSettings(IEnumerable<string> machine) =>
+        string.Join('\n', machine.Where(line => WordsOf(line) is ["search" or "domain" or "options", ..]).Prepend($"nameserver {Resolver}")) + '\n';
+
+    /// <summary>The words of a line of these two files, without its comment.</summary>
+    public static string[] WordsOf(string line) => line.Split('#')[0].Split([' ', '\t', '\r'], StringSplitOptions.RemoveEmptyEntries);
+}

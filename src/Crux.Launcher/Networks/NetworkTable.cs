@@ -1,0 +1,270 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
+using Crux.Contracts.Instances;
+using Crux.Launcher.Containers;
+using Crux.Launcher.Protocol;
+using Crux.Linux;
+using Microsoft.Win32.SafeHandles;
+
+namespace Crux.Launcher.Networks;
+
+/// <summary>The private networks of one launcher, by the id of their instance.</summary>
+/// <remarks>Thread-safe. It leaves the machine's network alone until the first one is made.</remarks>
+public sealed class NetworkTable
+{
+    /// <summary>Further ports of the node stay closed to private networks.</summary>
+    private const int MaxOpenPorts = 2_048;
+
+    private static readonly TimeSpan InspectPeriod = TimeSpan.FromSeconds(1);
+    private static readonly Lazy<bool> HasRights = new(NetworkNamespace.MayBeCreated);
+
+    private readonly Lock _gate = new();
+    private readonly object _news = new();
+    private readonly ConcurrentDictionary<string, PrivateNetwork> _networks = [];
+    private readonly ConcurrentQueue<PrivateNetwork> _released = [];
+    private readonly NodeFirewall _firewall;
+    private readonly Action<string> _log;
+    private readonly int _group;
+    private volatile int[] _openPorts = [];
+    private string? _failure;
+    private string? _closedPorts;
+    private int _nextAddress;
+    private int _creating;
+    private bool _isDue;
+
+    public NetworkTable(string folder, Action<string> log)
+    {
+        // From the folder, so that a later launcher finds the links and the table of this one.
+        _group = 0x4300_0000 | (BitConverter.ToInt32(SHA256.HashData(Encoding.UTF8.GetBytes(folder))) & 0xFF_FFFF);
+        _firewall = new NodeFirewall(folder, _group, log);
+        _log = log;
+    }
+
+    /// <summary>Whether a launcher with the rights of this process could make one.</summary>
+    public static bool IsPossible => HasRights.Value && Nft.IsInstalled;
+
+    public ConsentFile Consent { get; set; } = new(null);
+
+    public string? Warning => _failure ?? _closedPorts ?? _firewall.Warning;
+
+    public PrivateNetwork? Find(string id) => _networks.GetValueOrDefault(id);
+
+    /// <summary>Returns the instance's network, and makes it if it has none.</summary>
+    /// <param name="sharedGroup">The gid of all instances.</param>
+    /// <exception cref="InstanceRefusedException">The range or a published port is in use.</exception>
+    /// <exception cref="IOException">The machine refuses.</exception>
+    public PrivateNetwork Ensure(StoredSpec stored, uint sharedGroup)
+    {
+        var id = stored.Start.Spec.Id;
+        if (Find(id) is { } known)
+            return known;
+        var problem = InstanceRange.TryParse(stored.Start.NetworkRange, out var range)
+            ?? range.FindConflict(File.ReadLines("/proc/net/route").Skip(1));
+        if (problem is not null)
+            throw new InstanceRefusedException(problem);
+        Interlocked.Increment(ref _creating);
+        try
+        {
+            // No link may exist without the rules that confine it, and without the record that leads a later launcher to it.
+            ApplyRules();
+            using var links = new Links();
+            var handle = stored.Start.Spec.Image ? UserNamespace.CreateWithNetwork(stored.User, sharedGroup) : NetworkNamespace.Create();
+            var network = new PrivateNetwork(stored, handle, Claim(range, handle, links));
+            Connect(network, stored, links);
+            return network;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _creating);
+        }
+    }
+
+    /// <summary>Takes over the network in which a process of an earlier launcher runs.</summary>
+    public void Adopt(StoredSpec stored, NetworkState state, ProcessHandle process)
+    {
+        try
+        {
+            var handle = Libc.Open($"/proc/{process.Pid}/ns/net", Libc.ReadOnly);
+            var network = new PrivateNetwork(stored, handle, IPAddress.Parse(state.Address));
+            if (network.State.Equals(state) && _networks.TryAdd(stored.Start.Spec.Id, network))
+                network.HoldPorts();
+            else
+                network.Dispose();
+        }
+        catch (IOException) when (process.WaitForExit(TimeSpan.Zero))
+        {
+            // Its next run gets a new network.
+        }
+    }
+
+    /// <summary>Removes what an earlier launcher has left and no adopted process uses. Call it after all adoptions, before any start.</summary>
+    public void RemoveOrphans()
+    {
+        Try(() =>
+        {
+            _firewall.Load();
+            if (!_firewall.IsInUse)
+                return;
+            using var links = new Links();
+            foreach (var name in links.List(_group).Except(_networks.Values.Select(network => Links.NameOf(network.Address))))
+                links.Delete(name);
+        });
+        Maintain();
+    }
+
+    /// <summary>Ends the network of an instance that has no process. It returns at once.</summary>
+    public void Release(string id)
+    {
+        if (!_networks.TryRemove(id, out var network))
+            return;
+        network.ReleasePorts();
+        _released.Enqueue(network);
+        Wake();
+    }
+
+    /// <summary>Replaces the TCP ports of the node that private networks may reach.</summary>
+    public void Open(IEnumerable<int> ports)
+    {
+        _openPorts = [.. ports.Where(port => port is > 0 and <= ushort.MaxValue).Distinct().Order().Take(MaxOpenPorts)];
+        Maintain();
+    }
+
+    /// <summary>Removes released networks and repairs the firewall, until it is cancelled.</summary>
+    /// <param name="changed">Called when <see cref="Warning"/> or <see cref="IsPossible"/> has changed.</param>
+    public void Run(Action changed, CancellationToken stopping)
+    {
+        using var registration = stopping.Register(Wake);
+        for (var shown = (Warning, IsPossible); !stopping.IsCancellationRequested;)
+        {
+            lock (_news)
+            {
+                if (!_isDue)
+                    Monitor.Wait(_news, InspectPeriod);
+                _isDue = false;
+            }
+            Maintain();
+            var before = shown;
+            if ((shown = (Warning, IsPossible)) != before)
+                changed();
+        }
+    }
+
+    /// <summary>Brings the links and the firewall up to date. With the last network on the machine, all of Crux's rules go.</summary>
+    public void Maintain()
+    {
+        // A link goes before its namespace: the kernel would otherwise free its name while this still means to delete it.
+        while (_released.TryDequeue(out var network))
+        {
+            using (network)
+                Try(() => Delete(network));
+        }
+        Try(() =>
+        {
+            lock (_gate)
+            {
+                if (!_firewall.IsInUse)
+                    return;
+                if (Volatile.Read(ref _creating) == 0 && _networks.IsEmpty && !Forwarding.HasInstanceLinks)
+                {
+                    _closedPorts = null;
+                    _firewall.Remove();
+                    return;
+                }
+                _firewall.Inspect();
+                ApplyRules();
+            }
+        });
+    }
+
+    private static void Delete(PrivateNetwork network)
+    {
+        using var links = new Links();
+        links.Delete(Links.NameOf(network.Address));
+    }
+
+    private void Wake()
+    {
+        lock (_news)
+        {
+            _isDue = true;
+            Monitor.Pulse(_news);
+        }
+    }
+
+    private void Try(Action work)
+    {
+        try
+        {
+            work();
+            _failure = null;
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            var text = $"The firewall rules of private networks can't be kept, so published ports and outbound calls may fail. {problem.Message}";
+            if (text != _failure)
+                _log(text);
+            _failure = text;
+        }
+    }
+
+    private void ApplyRules()
+    {
+        lock (_gate)
+        {
+            var networks = _networks.Values.OrderBy(network => network.State.Address, StringComparer.Ordinal).ToList();
+            var published = networks
+                .SelectMany(network => network.Published.Select(port => (port, network.Address, port.Address ?? network.NodeAddress)));
+            // The planner has asked for consent too, but the firewall or the file may have changed since.
+            var closed = networks.SelectMany(network => network.FindClosed(Consent.Last.Grants)).ToList();
+            _firewall.Apply(new NodeRules(_group, [.. published], _openPorts, Switched: [])
+            {
+                Closed = [.. closed.Select(it => it.Port)],
+                ReachLinkLocal = [.. networks.Where(it => NetworkLayout.ReachesLinkLocal(it.Owner)).Select(it => it.Address)],
+                OutboundOff = [.. networks.Where(it => it.Owner is { Confined: true, OutboundOff: true }).Select(it => it.Address)],
+            });
+            _closedPorts = closed is [var (port, line), ..]
+                ? $"This machine's firewall drops by default, so the published port {port.Outside} is closed to other machines. "
+                    + $"To open it, add the line '{line}' to {Consent.Location}."
+                : null;
+        }
+    }
+
+    // Addresses are used in turn, so that a new instance rarely meets the tracked connections of an old one.
+    private IPAddress Claim(InstanceRange range, SafeFileHandle handle, Links links)
+    {
+        try
+        {
+            var addresses = Enumerable.Range(0, range.Count).Select(_ => range.At(Interlocked.Increment(ref _nextAddress) & int.MaxValue));
+            return addresses.FirstOrDefault(address => links.TryCreate(address, _group, handle)) ?? throw new InstanceRefusedException(
+                $"All addresses of {range} are in use. Choose a larger range with 'fulcrum run --instance-network'.");
+        }
+        catch
+        {
+            handle.Dispose();
+            throw;
+        }
+    }
+
+    private void Connect(PrivateNetwork network, StoredSpec stored, Links links)
+    {
+        try
+        {
+            if (network.HoldPorts() is { } taken)
+                throw new InstanceRefusedException(
+                    $"Port {taken.Outside}/{taken.Protocol} is in use on this node{(taken.Address is { } one ? $", or the node lacks the address {one}" : "")}. "
+                    + "Stop what uses it, or publish another.");
+            network.Connect(stored, links);
+            _networks[stored.Start.Spec.Id] = network;
+            ApplyRules();
+        }
+        catch
+        {
+            _networks.TryRemove(stored.Start.Spec.Id, out _);
+            network.ReleasePorts();
+            _released.Enqueue(network);
+            throw;
+        }
+    }
+}

@@ -1,0 +1,16 @@
+namespace Crux.Linux;
+
+/// <summary>What the kernel tells of a file, or of a symbolic link itself.</summary>
+/// <param name="TypeAndMode">As in <c>st_mode</c>.</param>
+public readonly record struct FileStatus(ushort TypeAndMode, uint User, uint Group, long SizeBytes, DateTime Modified)
+{
+    private const int TypeMask = 0xF000, DirectoryType = 0x4000, RegularType = 0x8000, LinkType = 0xA000;
+
+    public bool IsDirectory => (TypeAndMode & TypeMask) == DirectoryType;
+
+    public bool IsRegular => (TypeAndMode & TypeMask) == RegularType;
+
+    public bool IsLink => (TypeAndMode & TypeMask) == LinkType;
+
+    public UnixFileMode Mode => (UnixFileMode)(TypeAndMode & ~TypeMask);
+}

@@ -1,0 +1,50 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Crux.Linux;
+
+/// <summary>A socket to the kernel. It belongs to the network namespace of the thread that opens it.</summary>
+/// <remarks>Not thread-safe.</remarks>
+public sealed class Netlink(int protocol) : IDisposable
+{
+    public const int Routing = 0, Netfilter = 12;
+
+    private const int Family = 16, Raw = 3, Error = 2, Done = 3, MaxReplyBytes = 32 << 10;
+
+    private readonly SafeFileHandle _socket = Libc.Own(Libc.Socket(Family, Raw | Libc.CloseOnExec, protocol), "open a netlink socket");
+    private readonly byte[] _buffer = new byte[MaxReplyBytes];
+
+    /// <summary>Sends a request, and passes each reply without its head to <paramref name="take"/>. Returns the error number, or 0.</summary>
+    public int TryAsk(NetlinkMessage request, Action<ReadOnlySpan<byte>>? take = null)
+    {
+        var bytes = request.ToArray();
+        Libc.Demand((int)Libc.Write(_socket, bytes, bytes.Length), "write to netlink");
+        while (true)
+        {
+            var count = (int)Libc.Read(_socket, _buffer, _buffer.Length);
+            if (count < 0 && Marshal.GetLastPInvokeError() == Libc.Interrupted)
+                continue;
+            for (var rest = _buffer.AsSpan(0, Libc.Demand(count, "read from netlink")); rest.Length >= NetlinkMessage.HeadBytes;)
+            {
+                var length = BitConverter.ToInt32(rest);
+                var body = rest[NetlinkMessage.HeadBytes..length];
+                if (BitConverter.ToUInt16(rest[sizeof(int)..]) is Error or Done)
+                    return -BitConverter.ToInt32(body);
+                take?.Invoke(body);
+                rest = rest[Math.Min(NetlinkMessage.Align(length), rest.Length)..];
+            }
+        }
+    }
+
+    /// <exception cref="IOException">The kernel refuses.</exception>
+    public void Ask(NetlinkMessage request, string action, Action<ReadOnlySpan<byte>>? take = null) => Demand(TryAsk(request, take), action);
+
+    /// <exception cref="IOException"><paramref name="error"/> is not 0.</exception>
+    public static void Demand(int error, string action)
+    {
+        if (error != 0)
+            throw new IOException($"Can't {action}: {Marshal.GetPInvokeErrorMessage(error)}.");
+    }
+
+    public void Dispose() => _socket.Dispose();
+}

@@ -1,0 +1,61 @@
+using System.Runtime.InteropServices;
+using System.Text;
+
+namespace Crux.Linux;
+
+/// <summary>One request to the kernel: a fixed header, then attributes. See netlink(7). Numbers are in the machine's byte order.</summary>
+public sealed class NetlinkMessage
+{
+    public const int HeadBytes = 16;
+    public const ushort Create = 0x600, Dump = 0x300;
+
+    private const ushort IsRequest = 1, WantsAnswer = 4, AttributeHeadBytes = 4, TypeMask = 0x3FFF;
+
+    private readonly List<byte> _bytes = [];
+
+    public NetlinkMessage(ushort type, ushort flags, ReadOnlySpan<byte> header)
+    {
+        _bytes.AddRange([0, 0, 0, 0, .. BitConverter.GetBytes(type), .. BitConverter.GetBytes((ushort)(flags | IsRequest | WantsAnswer))]);
+        _bytes.AddRange(new byte[HeadBytes - _bytes.Count]);
+        _bytes.AddRange(header);
+    }
+
+    /// <summary>The value of the first attribute of a type; empty if there is none.</summary>
+    public static ReadOnlySpan<byte> Find(ReadOnlySpan<byte> attributes, int type)
+    {
+        while (attributes.Length >= AttributeHeadBytes && BitConverter.ToUInt16(attributes) is var length)
+        {
+            if (length < AttributeHeadBytes || length > attributes.Length)
+                break;
+            if ((BitConverter.ToUInt16(attributes[2..]) & TypeMask) == type)
+                return attributes[AttributeHeadBytes..length];
+            attributes = attributes[Math.Min(Align(length), attributes.Length)..];
+        }
+        return [];
+    }
+
+    public static int Align(int length) => (length + 3) & ~3;
+
+    public NetlinkMessage Add(ushort type, ReadOnlySpan<byte> value)
+    {
+        _bytes.AddRange([.. BitConverter.GetBytes((ushort)(AttributeHeadBytes + value.Length)), .. BitConverter.GetBytes(type), .. value]);
+        _bytes.AddRange(new byte[Align(value.Length) - value.Length]);
+        return this;
+    }
+
+    public NetlinkMessage Add(ushort type, int value) => Add(type, BitConverter.GetBytes(value));
+
+    public NetlinkMessage Add(ushort type, string value) => Add(type, Encoding.ASCII.GetBytes(value + '\0'));
+
+    /// <summary>Adds an attribute that holds <paramref name="header"/> and all that <paramref name="fill"/> adds.</summary>
+    public NetlinkMessage Nest(ushort type, Action fill, ReadOnlySpan<byte> header = default)
+    {
+        var start = _bytes.Count;
+        Add(type, header);
+        fill();
+        BitConverter.TryWriteBytes(CollectionsMarshal.AsSpan(_bytes)[start..], (ushort)(_bytes.Count - start));
+        return this;
+    }
+
+    public byte[] ToArray() => [.. BitConverter.GetBytes(_bytes.Count), .. _bytes.Skip(sizeof(int))];
+}

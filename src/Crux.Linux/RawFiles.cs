@@ -1,0 +1,87 @@
+using System.Runtime.InteropServices;
+
+namespace Crux.Linux;
+
+/// <summary>Reads and creates files whose paths and link targets may be any bytes, written as <see cref="RawPath"/> does.</summary>
+/// <remarks>Every method throws <see cref="IOException"/> if the kernel refuses.</remarks>
+public static unsafe partial class RawFiles
+{
+    private const string Library = "libc";
+    private const int Missing = 2, NotDirectory = 20;
+    private const int MaxPathBytes = 4096, Exclusive = 0x80;
+    private const uint EveryRight = 0x1FF;
+
+    /// <summary>Null if nothing is there. It does not follow a link at the end of the path.</summary>
+    public static FileStatus? Inspect(string path)
+    {
+        const int NoFollow = 0x100, WantBasics = 0x7FF;
+        const int UserField = 5, GroupField = 6, ModeField = 7, SizeField = 5, ModifiedField = 14;
+        var status = stackalloc long[32];
+        var result = Statx(Libc.CurrentDirectory, path, NoFollow, WantBasics, status);
+        if (result < 0 && Marshal.GetLastPInvokeError() is Missing or NotDirectory)
+            return null;
+        Libc.Demand(result, $"inspect {path}");
+        var words = (uint*)status;
+        var seconds = Math.Clamp(status[ModifiedField], 0, DateTimeOffset.MaxValue.ToUnixTimeSeconds());
+        var nanoseconds = (uint)status[ModifiedField + 1];
+        var modified = DateTime.UnixEpoch.AddSeconds(seconds).AddTicks(nanoseconds / TimeSpan.NanosecondsPerTick);
+        return new((ushort)words[ModeField], words[UserField], words[GroupField], status[SizeField], modified);
+    }
+
+    public static string ReadLink(string path)
+    {
+        Span<byte> target = stackalloc byte[MaxPathBytes];
+        var length = Libc.Demand((int)Libc.ReadLink(path, target, target.Length), $"read the link {path}");
+        return RawPath.Decode(target[..length]);
+    }
+
+    /// <summary>The names in a directory.</summary>
+    public static List<string> List(string directory)
+    {
+        using var handle = Libc.Open(directory, Libc.ReadOnly);
+        return DirectoryEntries.List(handle).ConvertAll(name => RawPath.Decode(name.AsSpan(..^1)));
+    }
+
+    /// <summary>Creates a directory unless it is there, and the missing ones above it. None of them may be a link.</summary>
+    /// <param name="created">Gets each new one.</param>
+    public static void CreateDirectory(string path, Action<string>? created = null)
+    {
+        if (Inspect(path) is { IsDirectory: true })
+            return;
+        CreateDirectory(Path.GetDirectoryName(path)!, created);
+        Libc.Demand(MakeDirectory(path, EveryRight), $"create {path}");
+        created?.Invoke(path);
+    }
+
+    /// <summary>Creates a file that only its owner can read. Nothing may be there yet.</summary>
+    public static FileStream CreateFile(string path) =>
+        new(Libc.Open(path, Libc.WriteOnly | Libc.Create | Exclusive), FileAccess.Write, bufferSize: 0);
+
+    public static FileStream OpenRead(string path) => new(Libc.Open(path, Libc.ReadOnly), FileAccess.Read, bufferSize: 0);
+
+    public static void CreateLink(string path, string target) => Libc.Demand(MakeLink(target, path), $"create the link {path}");
+
+    /// <summary>Sets the mode of a file or a directory, and its time if one is given.</summary>
+    public static void SetMode(string path, UnixFileMode mode, DateTime? modified = null)
+    {
+        using var handle = Libc.Open(path, Libc.ReadOnly);
+        File.SetUnixFileMode(handle, mode);
+        if (modified is { } time)
+            File.SetLastWriteTimeUtc(handle, time);
+    }
+
+    /// <summary>Removes what is there, unless it is a directory.</summary>
+    public static void Delete(string path) => Libc.Demand(Unlink(path), $"remove {path}");
+
+    [LibraryImport(Library, EntryPoint = "statx", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
+    private static partial int Statx(int directory, string path, int flags, uint mask, long* status);
+
+    [LibraryImport(Library, EntryPoint = "mkdir", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
+    private static partial int MakeDirectory(string path, uint mode);
+
+    [LibraryImport(Library, EntryPoint = "symlink", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
+    private static partial int MakeLink(string target, string path);
+
+    [LibraryImport(Library, EntryPoint = "unlink", SetLastError = true, StringMarshallingCustomType = typeof(RawPath))]
+    private static partial int Unlink(string path);
+}

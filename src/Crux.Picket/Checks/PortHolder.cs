@@ -1,9 +1,0 @@
-namespace Crux.Picket.Checks;
-
-/// <summary>Who listens on a port of an instance, at one address.</summary>
-internal enum PortHolder
-{
-    Nobody,
-    Instance,
-    Stranger,
-}

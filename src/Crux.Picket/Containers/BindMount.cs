@@ -1,4 +1,0 @@
-namespace Crux.Picket.Containers;
-
-/// <summary>A path in the launcher's view that the runtime mounts in the container.</summary>
-internal sealed record BindMount(string Source, string Target, bool IsWritable, bool HasDevices = false);

@@ -1,5 +1,0 @@
-namespace Crux.Picket.Disks;
-
-/// <summary>Something that has ended and still takes space.</summary>
-/// <param name="Name">The path of a program, or the id of an instance.</param>
-internal sealed record Leftover(LeftoverKind Kind, string Name, long Bytes);

@@ -1,8 +1,0 @@
-namespace Crux.Picket.Networks;
-
-/// <summary>A port of the node that leads to a port inside a private network.</summary>
-/// <param name="Address">The one address of the node that leads there; null for all.</param>
-internal sealed record PublishedPort(bool IsUdp, int Outside, int Inside, System.Net.IPAddress? Address = null)
-{
-    public string Protocol => IsUdp ? "udp" : "tcp";
-}

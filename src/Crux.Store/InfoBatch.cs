@@ -1,4 +1,0 @@
-namespace Crux.Store;
-
-/// <summary>The changes that one transaction made.</summary>
-public sealed record InfoBatch(long Revision, IReadOnlyList<InfoWrite> Writes);

@@ -1,5 +1,0 @@
-namespace Crux.Store;
-
-/// <summary>The entries under a prefix.</summary>
-/// <param name="Revision">The store's revision when they were read. Watch from here to miss no change.</param>
-public sealed record InfoListing(IReadOnlyList<InfoEntry> Entries, long Revision);
