@@ -4,7 +4,7 @@ using static Crux.System.Tests.Ingress.WebSite;
 
 namespace Crux.System.Tests.Ingress;
 
-/// <summary>One story on three nodes, from a list to HTTPS and through bad luck.</summary>
+/// <summary>Three nodes, from a list to HTTPS and through bad luck.</summary>
 public sealed class IngressTests
 {
     private const string Ordered = "route \"shop.example\" to http";
@@ -12,10 +12,9 @@ public sealed class IngressTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Routes_serve_with_one_certificate_through_rollouts_updates_and_outages()
+    public async Task Routes_pass_requests_on_once_the_ports_are_free_and_name_and_limit_their_clients()
     {
-        Assert.SkipUnless(OperatorShell.IsMachinesRoot, "The story has a container with a private network.");
-        await using var flock = await RunningFlock.CreateAsync(3);
+        await using var flock = await CreateAsync();
         var site = new WebSite(flock);
         var routes = new RouteStory(site);
         await site.StartAsync();
@@ -25,11 +24,53 @@ public sealed class IngressTests
         await routes.NameTheClientAsync();
         await routes.LimitClientsAsync();
         await routes.ShowAsync();
+    }
+
+    [Fact]
+    public async Task A_name_gets_one_certificate_even_if_the_node_that_orders_it_dies_and_a_given_one_is_served()
+    {
+        await using var flock = await CreateAsync();
+        var site = await ServeAsync(flock);
+
         await OrderAsync(site);
         await PutAsync(site);
+    }
+
+    [Fact]
+    public async Task No_request_fails_through_rollouts_a_new_gateway_and_the_loss_of_machines()
+    {
+        await using var flock = await CreateAsync();
+        var site = await ServeAsync(flock);
+        site.Write("one", Ordered);
+        // With that folder, no order hangs.
+        await site.Client.RunAsync("mkdir first; crux apply site.khan --wait");
+        await site.Client.UntilAsync($"{Fingerprint(1)} && {Fingerprint(2)}");
+
         await RollOutAsync(site);
         await UpdateGatewayAsync(site);
         await LoseMachinesAsync(site);
+    }
+
+    private static Task<RunningFlock> CreateAsync()
+    {
+        Assert.SkipUnless(OperatorShell.IsMachinesRoot, "The story has a container with a private network.");
+        return RunningFlock.CreateAsync(3);
+    }
+
+    private static async Task<WebSite> ServeAsync(RunningFlock flock)
+    {
+        var site = new WebSite(flock);
+        await site.StartAsync();
+        site.Write("one");
+        await site.Client.RunAsync("crux apply site.khan --wait");
+        await TrustAsync(site);
+        return site;
+    }
+
+    private static async Task TrustAsync(WebSite site)
+    {
+        await site.Client.UntilAsync("curl -sf 10.77.0.2/.crux/health && cp roots.pem pebble-root.pem && crux ingress ca >>roots.pem");
+        await site.Client.UntilAsync($"{Curl} https://shop.internal/ | grep -x one");
     }
 
     // What a node shows for shop.example, if a client trusts it.
@@ -49,8 +90,7 @@ public sealed class IngressTests
         await site.Client.RunAsync($"crux doctor {Named}");
 
         other.Signal(LabSignal.Kill);
-        await site.Client.UntilAsync("curl -sf 10.77.0.2/.crux/health && cp roots.pem pebble-root.pem && crux ingress ca >>roots.pem");
-        await site.Client.UntilAsync($"{Curl} https://shop.internal/ | grep -x one");
+        await TrustAsync(site);
     }
 
     private static async Task OrderAsync(WebSite site)
