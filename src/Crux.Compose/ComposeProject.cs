@@ -24,6 +24,8 @@ public sealed class ComposeProject
     /// <summary>What was found while reading.</summary>
     public IReadOnlyList<Message> Messages => Log.All;
 
+    public OuterVariables Variables { get; internal init; } = new();
+
     internal string Folder => Path.GetDirectoryName(File)!;
 
     internal Node Root { get; }

@@ -19,6 +19,7 @@ public sealed class SecretTests
     [InlineData("environment: {A: '${UNSET:-${LINK}}'}")]
     [InlineData($"environment: {{API_TOKEN: {Value}}}")]
     [InlineData("env_file: .env")]
+    [InlineData("command: cache --pass ${DB_PASSWORD}")]
     [InlineData("command: sh -c 'exec cache --pass $DB_PASSWORD'")]
     [InlineData("healthcheck: {test: 'ping -p${DB_PASSWORD}'}")]
     [InlineData("healthcheck: {test: [CMD, ping, '${DB_PASSWORD}']}")]
@@ -35,7 +36,7 @@ public sealed class SecretTests
     }
 
     [Theory]
-    [InlineData("command: cache --pass ${DB_PASSWORD}")]
+    [InlineData("entrypoint: ${DB_PASSWORD}")]
     [InlineData("user: ${DB_PASSWORD}")]
     [InlineData("ports: ['${DB_PASSWORD}']")]
     [InlineData("volumes: ['./${DB_PASSWORD}:/d']")]
@@ -65,12 +66,37 @@ public sealed class SecretTests
     [InlineData("environment: [STRIPE_SK]")]
     [InlineData("environment: {URL: 'https://hooks.example/${STRIPE_SK}'}")]
     [InlineData("command: sh -c 'exec pay $STRIPE_SK'")]
+    [InlineData("command: pay --with=${STRIPE_SK}")]
+    [InlineData("entrypoint: [pay, '${STRIPE_SK}']")]
+    [InlineData("healthcheck: {test: [CMD, pay, '${STRIPE_SK}']}")]
+    [InlineData("healthcheck: {test: 'pay ${STRIPE_SK}'}")]
     public void A_value_from_a_file_of_variables_is_a_secret_whatever_its_name(string keys)
     {
         var translation = TranslateWeb(keys, (".env", $"STRIPE_SK={Value}\n")).Has();
 
         Assert.Contains(translation.Secrets, secret => secret.Value!.Contains(Value, StringComparison.Ordinal));
         Assert.DoesNotContain(Value, translation.Text + string.Concat(translation.Messages));
+    }
+
+    [Fact]
+    public void Only_the_words_of_a_command_that_come_from_a_variable_are_hidden() =>
+        TranslateWeb("command: cache --pass ${PW} --quiet", (".env", $"PW={Value}\n"))
+            .Has("args \"cache\" \"--pass\" exposed \"${secret.COMPOSE_COMMAND_2}\" \"--quiet\"");
+
+    [Theory]
+    [InlineData("", "BIND TAG")]
+    [InlineData("BIND=127.0.0.1", "TAG")]
+    [InlineData("BIND=\nTAG=", "")]
+    public void A_variable_that_had_a_value_at_the_last_apply_must_be_set(string env, string lost)
+    {
+        const string Compose = "services: {web: {image: 'a:${TAG:-latest}${NEVER}', ports: ['${BIND}:9191:8000']}}";
+        var options = new ComposeOptions([$"{Folder}/compose.yaml"]);
+        var first = new MemoryFiles(Compose, (".env", "BIND=127.0.0.1\nTAG=2\n"));
+        var applied = Translation.Of(ComposeProject.Load(options, first), first).Has().Text;
+
+        var messages = ComposeProject.Load(options, new MemoryFiles(Compose, (".env", env))).Variables.FindLostSince(applied);
+
+        Assert.Equal(lost, string.Join(' ', messages.Select(message => message.Text.Split(' ')[0])));
     }
 
     [Fact]

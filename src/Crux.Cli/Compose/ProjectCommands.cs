@@ -24,7 +24,7 @@ internal static class ProjectCommands
         var keyPath = run.Parsed.GetValue(options.OperatorKey);
         var secrets = new ProjectSecrets(client, options, keyPath);
         var pending = await secrets.FindPendingAsync(list.Translation.Secrets, cancellationToken);
-        await secrets.DemandNoneLostAsync(list, pending, state.Stored.Applied, cancellationToken);
+        await secrets.DemandNoneLostAsync(list, pending, state, cancellationToken);
         if (keyPath is null && list.Translation.Secrets.Count > pending.Count)
             run.Warn("Without an operator key, the plan does not show whether the value of a secret has changed.");
 
@@ -53,7 +53,7 @@ internal static class ProjectCommands
 
         var secrets = new ProjectSecrets(client, options, keyPath);
         var pending = await secrets.FindPendingAsync(list.Translation.Secrets, cancellationToken);
-        await secrets.DemandNoneLostAsync(list, pending, state.Stored.Applied, cancellationToken);
+        await secrets.DemandNoneLostAsync(list, pending, state, cancellationToken);
         if (pending.FindAll(secret => secret.Value is null) is [_, ..] missing)
         {
             var commands = string.Join("; ", missing.Select(secret => $"crux secret set {secret.Api} {secret.Key}"));

@@ -22,6 +22,7 @@ internal sealed class ProjectList
         _options = options;
         var project = ComposeProject.Load(options, _files);
         MissingVariables = MissingVariable.FindAll(project);
+        Variables = project.Variables;
         Translation = Translation.Of(project, _files);
         ProjectReport.Demand(run, Translation);
         File = FileOf(Translation);
@@ -31,6 +32,8 @@ internal sealed class ProjectList
     public Translation Translation { get; private set; }
 
     public IReadOnlyList<MissingVariable> MissingVariables { get; }
+
+    public OuterVariables Variables { get; }
 
     public ListFile File { get; private set; }
 

@@ -39,9 +39,9 @@ internal sealed class ProjectSecrets(PlacementClient client, GlobalOptions optio
 
     /// <summary>Ends the command if a secret that the flock holds would become empty or a default, as when <c>.env</c> is missing.</summary>
     public async Task DemandNoneLostAsync(
-        ProjectList list, List<ServiceSecret> pending, KhanList? applied, CancellationToken cancellationToken)
+        ProjectList list, List<ServiceSecret> pending, ProjectState state, CancellationToken cancellationToken)
     {
-        var messages = new List<Message>();
+        var messages = list.Variables.FindLostSince(state.Source).ToList();
         foreach (var own in list.MissingVariables.GroupBy(unset => unset.Api))
         {
             var (manifest, _) = await ClientOf(own.Key, cancellationToken).FindAsync();
@@ -49,7 +49,7 @@ internal sealed class ProjectSecrets(PlacementClient client, GlobalOptions optio
             var changed = (manifest?.Secrets.Keys ?? []).Except(unchanged).ToList();
 
             // The manifest also keeps secrets that the service has stopped reading.
-            if (applied?.Services.FirstOrDefault(it => it.Name == own.Key) is { } running)
+            if (state.Stored.Applied?.Services.FirstOrDefault(it => it.Name == own.Key) is { } running)
                 changed.RemoveAll(key => !running.Lines.Any(line => line.Contains($"${{secret.{key}}}", StringComparison.Ordinal)));
             var dropped = changed.Except(pending.Where(it => it.Api == own.Key).Select(it => it.Key));
             foreach (var unset in own)

@@ -33,6 +33,7 @@ internal sealed class Interpolator(Node source, Func<string, Node?> find, Messag
         return source with
         {
             Text = text,
+            Unfilled = source.Text,
             Secret = _secret,
             MayStartWithSecret = mayStartWithSecret,
             IsMissing = _isMissing,

@@ -30,6 +30,9 @@ internal sealed record Node(Place Place)
     /// <summary>Whether a part of the text comes from the shell or from a file of variables. Whatever its name, it may be a secret.</summary>
     public bool IsFromOutside { get; init; }
 
+    /// <summary>The text before its variables were filled in; null if it had none.</summary>
+    public string? Unfilled { get; init; }
+
     /// <summary>A variable that is not set, and that may have given the text a secret part before; null if there is none.</summary>
     public string? UnsetVariable { get; init; }
 
@@ -57,7 +60,7 @@ internal sealed record Node(Place Place)
 
     /// <summary>Text that was derived from this node's, and is as secret as that.</summary>
     public Node With(string text) =>
-        new(Place) { Text = text, Secret = Secret, IsMissing = IsMissing, IsFromOutside = IsFromOutside, UnsetVariable = UnsetVariable };
+        new(Place) { Text = text, Secret = Secret, IsMissing = IsMissing, IsFromOutside = IsFromOutside, UnsetVariable = UnsetVariable, Unfilled = Unfilled };
 
     /// <summary>The same as the indexer, and notes that the key is dealt with.</summary>
     public Node? Take(string key)

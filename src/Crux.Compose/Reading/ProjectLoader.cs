@@ -10,6 +10,7 @@ internal sealed class ProjectLoader
     private readonly ComposeOptions _options;
     private readonly MessageLog _log = new();
     private readonly Budget _budget = new();
+    private readonly OuterVariables _variables = new();
     private readonly SourceFiles _sources;
     private readonly Place _start;
     private readonly Dictionary<string, Node> _leftOut = [];
@@ -42,6 +43,7 @@ internal sealed class ProjectLoader
         return new(_name, _start.File, root, _log, _sources.SecretValues)
         {
             Stored = _options.Stored,
+            Variables = _variables,
             LeftOut = _leftOut,
             MissingFiles = missingFiles,
         };
@@ -122,7 +124,7 @@ internal sealed class ProjectLoader
     {
         if (written.Fields is null)
             throw new ComposeException(written.Place, "not a Compose file", "This is not a Compose file, which has a line 'services:'.");
-        var document = Interpolator.FillAll(written, scope.Find, _log, _budget);
+        var document = Interpolator.FillAll(written, name => _variables.Note(name, scope.Find(name), written.Place), _log, _budget);
         FormsOf(scope).Rewrite(document);
         return document;
     });

@@ -3,7 +3,7 @@ using Crux.Khan;
 
 namespace Crux.Compose.Translating;
 
-/// <summary>Writes the words of a command. A list's arguments can hold no secret.</summary>
+/// <summary>Writes the words of a command, and keeps what may be secret out of the list.</summary>
 internal static class CommandText
 {
     /// <summary>One word for a shell.</summary>
@@ -12,23 +12,30 @@ internal static class CommandText
         : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 
     /// <summary>The words as strings of khan. A shell's script with a secret in it travels in the environment.</summary>
-    /// <param name="variable">The name for that script.</param>
-    public static string Of(Statement statement, List<Node> words, string key, string variable)
+    /// <param name="variable">The name for that script, and the start of the keys of secret words.</param>
+    /// <param name="hasProgram">Whether the first word is the program, which the list must show.</param>
+    public static string Of(Statement statement, List<Node> words, string key, string variable, bool hasProgram)
     {
-        // Each word of a command that was one string counts as secret if any does.
         var texts = words.Select(word => word.AsText(key)).ToList();
         var isScript = texts is [var shell, .. var options, _] && IsShell(shell) && options.Count > 0 && options.TrueForAll(IsOption);
-        var secret = words.Find(word => word.Secret is not null) ?? words.Find(word => isScript && word.IsFromOutside);
-        if (secret is null)
-            return string.Join(' ', words.Select(word => KhanText.Quote(word.Text!)));
-        if (!isScript)
+        if (isScript && MayBeSecret(words[^1]))
         {
-            throw new ComposeException(secret.Place, "secret in command", $"'{key}' has the value of {secret.Secret}, which looks like a secret, and Crux puts none "
-                + "on a command line. Pass it in 'environment' or 'secrets', or let a shell start the program: sh -c 'exec PROGRAM …'");
+            statement.Add(words[^1], $"env {variable} = {Hide(words[^1], variable)}", $"the script of '{key}' holds a secret");
+            return string.Join(' ', texts.SkipLast(1).Append($"eval \"${variable}\"").Select(KhanText.Quote));
         }
-        statement.Add(secret, $"env {variable} = {statement.AddSecret(secret, variable, secret.IsMissing ? null : texts[^1])}", $"the script of '{key}' holds a secret");
-        return string.Join(' ', words.SkipLast(1).Select(word => word.Text!).Append($"eval \"${variable}\"").Select(KhanText.Quote));
+        return string.Join(' ', words.Select(Word));
+
+        string Word(Node word, int index) =>
+            !MayBeSecret(word) ? KhanText.Quote(word.Text!)
+            : index == 0 && hasProgram ? word.AsString(key)
+            : $"exposed {Hide(word, $"{variable}_{index}")}";
+
+        string Hide(Node word, string name) => statement.AddSecret(word, name, word.IsMissing ? null : word.Text);
     }
+
+    // The words of a command that was one string all have that string's marks. One that stands in the Compose file is no secret.
+    private static bool MayBeSecret(Node word) =>
+        (word.Secret is not null || word.IsFromOutside) && word.Unfilled?.Split().Contains(word.Text) is not true;
 
     private static bool IsShell(string program) => Path.GetFileName(program) is "sh" or "bash" or "ash" or "dash";
 

@@ -40,22 +40,16 @@ internal static class HealthTranslator
         var timeout = check.Take("timeout") is { } limit ? Time(statement, limit, "timeout", MinTimeoutMs, MaxTimeoutMs) : null;
         var retries = check.Take("retries") is { } count && Units.Whole(count, "retries") is > 0 and var number ? number : DefaultRetries;
         var usual = Units.DurationText(DefaultMs);
-        var command = CommandText.Of(statement, CommandOf(statement, check, test), "healthcheck", "COMPOSE_CHECK");
+        var command = CommandText.Of(statement, CommandOf(check, test), "healthcheck", "COMPOSE_CHECK", hasProgram: true);
         statement.Add(check, $"check exec {command} every {interval ?? usual} timeout {timeout ?? usual} failures {Math.Min(retries, MaxRetries)}");
     }
 
-    private static List<Node> CommandOf(Statement statement, Node check, List<Node> test)
+    private static List<Node> CommandOf(Node check, List<Node> test) => test switch
     {
-        Node[] shell = [check.With("/bin/sh"), check.With("-c")];
-        if (test is [{ Text: "CMD-SHELL" }, var script, ..])
-            return [.. shell, script];
-        if (test is not [{ Text: "CMD" }, _, ..])
-            throw check.Wrong("test", "a string, or a list that starts with CMD, CMD-SHELL or NONE");
-        if (test.Find(word => word.Secret is not null) is not { } secret)
-            return test[1..];
-        statement.Note(check, "healthcheck", "The check holds a secret, so it is passed to /bin/sh in the environment. The image needs that shell.");
-        return [.. shell, secret.With(string.Join(' ', test.Skip(1).Select(word => CommandText.Quote(word.AsText("test")))))];
-    }
+        [{ Text: "CMD-SHELL" }, var script, ..] => [check.With("/bin/sh"), check.With("-c"), script],
+        [{ Text: "CMD" }, _, ..] => test[1..],
+        _ => throw check.Wrong("test", "a string, or a list that starts with CMD, CMD-SHELL or NONE"),
+    };
 
     // Null for 0, which stands for the default.
     private static string? Time(Statement statement, Node value, string key, long minMs, long maxMs)

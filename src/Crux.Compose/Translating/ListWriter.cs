@@ -13,6 +13,8 @@ internal sealed class ListWriter
     {
         var start = new Place(project.File, 1);
         Comment($"From {Path.GetFileName(project.File)}. Keep it in that folder as {Names.OfProject(project.Name)}.khan.", start, "");
+        if (project.Variables.Comment is { } variables)
+            Write(variables, start, "");
         foreach (var statement in statements)
         {
             var place = statement.Service.Place;

@@ -59,7 +59,14 @@ public sealed class SpecMapper(ManifestBinder binder)
     public static InstanceSpec Reveal(InstanceSpec spec, IReadOnlyDictionary<string, string> secrets)
     {
         spec = spec.Clone();
-        foreach (var part in spec.Environment.SelectMany(variable => variable.Value.Parts).Concat(spec.Files.SelectMany(file => file.Content.Parts)))
+        IEnumerable<Template> templates =
+        [
+            .. spec.Environment.Select(variable => variable.Value),
+            .. spec.Files.Select(file => file.Content),
+            .. spec.Command,
+            .. spec.Check?.Command ?? [],
+        ];
+        foreach (var part in templates.SelectMany(template => template.Parts))
         {
             if (SecretOf(part) is { } name)
                 part.Literal = secrets[name];

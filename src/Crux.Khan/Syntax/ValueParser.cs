@@ -82,12 +82,15 @@ public sealed class ValueParser(TokenReader tokens)
             : string.Concat(text.Parts.Select(part => part.Text));
     }
 
+    /// <summary>One word of a command. It may hold a secret only after the word <c>exposed</c>.</summary>
+    public TemplateText Argument(string what, string example) => Template(what, example, mayBeSecret: tokens.TryTake("exposed"));
+
     /// <summary>All strings up to the end of the line, a brace, or the word <c>every</c>.</summary>
     public List<TemplateText> Templates(string example)
     {
         var texts = new List<TemplateText>();
         while (!tokens.AtLineEnd && !tokens.Next.Is("}") && !tokens.Next.Is("every"))
-            texts.Add(Template("an argument in quotes", example));
+            texts.Add(Argument("an argument in quotes", example));
         return texts;
     }
 

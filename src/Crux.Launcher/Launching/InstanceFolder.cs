@@ -71,6 +71,8 @@ public sealed class InstanceFolder(string root)
         Array.ForEach(Directory.GetFiles(root, "*.tmp"), File.Delete);
         if (spec.Secrets.Count + spec.Files.Count + spec.Folders.Count > 0)
         {
+            foreach (var word in spec.Command.Concat(spec.Check?.Command ?? []))
+                word.Parts.Clear();
             spec.Environment.Clear();
             spec.Files.Clear();
             spec.Folders.Clear();

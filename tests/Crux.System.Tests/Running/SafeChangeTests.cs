@@ -22,7 +22,7 @@ public sealed class SafeChangeTests
             volumes: ["./uploads:/uploads"]
           migrate:
             image: {{{LabRegistry.Address}}}/tool:1
-            command: busybox wget -qO- http://db/cgi-bin/migrate
+            command: busybox wget -qO- http://db/cgi-bin/${SCRIPT}
             depends_on: [db]
           web:
             <<: *quick
@@ -49,6 +49,7 @@ public sealed class SafeChangeTests
         var refusal = await shell.RunAsync("crux apply fresh/compose.yaml", expected: 1);
         Assert.Contains("BINDPW is not set, so the service would lose the value of BINDPW", refusal);
         Assert.Contains("web.env does not exist", refusal);
+        Assert.Contains("SCRIPT is not set, but had a value", refusal);
 
         await LabRegistry.PushAsync(shell, "db-2", "db:latest");
         var kept = await shell.RunAsync("cp .env web.env fresh; crux apply fresh/compose.yaml --wait");
@@ -84,7 +85,7 @@ public sealed class SafeChangeTests
         await LabRegistry.PushAsync(shell, "tool", "tool:1");
 
         flock.Write("compose.yaml", Project);
-        flock.Write(".env", "BINDPW=quince\n");
+        flock.Write(".env", "BINDPW=quince\nSCRIPT=migrate\n");
         flock.Write("web.env", string.Concat(Enumerable.Range(0, 70).Select(number => $"V{number}=quince-{number}\n")));
         await shell.RunAsync("mkdir uploads; echo kept >uploads/photo");
         await shell.UntilAsync("crux flock seal --solo");
