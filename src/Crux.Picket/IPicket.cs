@@ -33,6 +33,10 @@ public interface IPicket
     /// <exception cref="InstanceRefusedException">The image is malformed, the disk is full, or the launcher can't be reached.</exception>
     Task UnpackAsync(string image, IReadOnlyList<string> paths, CancellationToken cancellationToken);
 
+    /// <summary>What the node has at the source of a mount. A launcher of the release before finds neither files nor a problem.</summary>
+    /// <exception cref="InstanceRefusedException">The launcher can't be reached.</exception>
+    Task<MountState> InspectMountAsync(MountSpec mount, CancellationToken cancellationToken);
+
     /// <summary>Gives a running instance the files of <paramref name="spec"/>. It does nothing while the process is too young for a signal.</summary>
     /// <exception cref="InstanceRefusedException">The launcher refuses, or can't be reached.</exception>
     Task RenderAsync(InstanceSpec spec, CancellationToken cancellationToken);

@@ -22,6 +22,6 @@ public static class Assignments
     public static bool HasSameRestAs(this DeanReport report, DeanReport other) =>
         Equals(report.Inventory, other.Inventory) && report.Volumes.Equals(other.Volumes) && report.DiskUsers == other.DiskUsers
         && Equals(report.Moves, other.Moves) && report.Views.Equals(other.Views) && report.Followed.Equals(other.Followed)
-        && report.Fetched.Equals(other.Fetched) && report.Prepared.Equals(other.Prepared)
+        && report.Fetched.Equals(other.Fetched) && report.Prepared.Equals(other.Prepared) && report.Surveyed.Equals(other.Surveyed)
         && (report.Epoch, report.StoreId, report.Restarted) == (other.Epoch, other.StoreId, other.Restarted);
 }

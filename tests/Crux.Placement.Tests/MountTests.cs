@@ -16,6 +16,31 @@ public sealed class MountTests
 
     private IEnumerable<InstanceStatus> Writers => _flock.Nodes.SelectMany(node => node.Running).Where(it => it.WrittenPaths.Count > 0);
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_new_service_and_its_reader_start_on_the_node_that_has_the_files(int index)
+    {
+        _flock.Nodes[index].FilledPaths.Add("/srv/data");
+
+        _flock.RunContainers($"{Database(1)}\nrun reader1 {{\nimage\n{Data} read-only\n}}");
+
+        Assert.Equal($"n{index + 1}", _flock.Where("web1"));
+        Assert.Equal($"n{index + 1}", _flock.Where("reader1"));
+        Assert.All(_flock.Nodes, node => Assert.Empty(node.Dean.Duties.Survey));
+    }
+
+    [Fact]
+    public void A_renamed_service_leaves_no_binding_of_its_old_name()
+    {
+        _flock.RunContainers(Database(1));
+
+        _flock.RunContainers(Database(1).Replace("web1", "store1"));
+
+        Assert.StartsWith("store1.0.", MountId);
+    }
+
     [Fact]
     public void An_update_a_revert_and_a_restart_never_give_a_mount_two_writers()
     {

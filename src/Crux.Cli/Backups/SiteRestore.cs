@@ -320,7 +320,7 @@ internal sealed class SiteRestore(CommandRun run, string keyPath, TargetOptions 
             }
             catch (RpcException problem) when (problem.StatusCode == StatusCode.FailedPrecondition)
             {
-                run.Warn($"{owner} is not restored, and waits. {problem.Status.Detail} Repeat this command, or use 'crux volume restore'.");
+                run.Warn($"{owner} is not restored, and waits. {problem.Status.Detail} Repeat this command before 'crux hold release', or use 'crux volume restore'.");
                 _hasFailed = true;
             }
         }

@@ -4,7 +4,6 @@ using Crux.Cli.Manifests;
 using Crux.Cli.Placement;
 using Crux.Compose;
 using Crux.Documents;
-using Crux.Khan;
 using Crux.Store.Secrets;
 
 namespace Crux.Cli.Compose;

@@ -1,6 +1,7 @@
 using Crux.Cli.Placement;
 using Crux.Compose;
 using Crux.Contracts.Instances;
+using Crux.Intent.Snapshots;
 using Crux.Khan;
 using Crux.Scheduling;
 
@@ -19,7 +20,10 @@ internal sealed record ProjectState(StoredData Stored, string Source, IReadOnlyL
         var all = state.Volumes.Select(it => (Id: VolumeId.TryParse(it.Id, out var id) ? id : default, it.Mount)).ToList();
         var volumes = all.Where(it => it.Mount.Length == 0).Select(it => it.Id).ToList();
         var mounts = all.Where(it => it.Mount.Length > 0).Select(it => (it.Id.Service, it.Mount));
-        var stored = new StoredData(applied, [.. volumes.Select(id => (id.Service, id.Name))], [.. mounts]);
+        var stored = new StoredData(applied, [.. volumes.Select(id => (id.Service, id.Name))], [.. mounts])
+        {
+            MaySwitch = ChangeFlags.Of(client.Run).Contains(Objection.SwitchVolumes),
+        };
         return new(stored, source ?? "", volumes.ConvertAll(id => id.ToString()), state.Unavailable);
     }
 }

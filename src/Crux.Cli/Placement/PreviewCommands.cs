@@ -17,6 +17,8 @@ internal static class PreviewCommands
             Traits.InHorde | Traits.OnlyReads)
         { Examples = [("crux plan shop.khan", "exit code 1 if an instance would have no node")] };
         var project = new Compose.ProjectOptions(command, "FILE", "A list, or a Compose file");
+        command.Add(ChangeFlags.SwitchVolumes);
+        command.Add(ChangeFlags.RemoveOrphans);
         command.Add(ChangeFlags.Pull);
         command.SetAction(PlacementClient.Action(terminal, options, async (client, stop) =>
         {

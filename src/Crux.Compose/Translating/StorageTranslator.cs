@@ -173,9 +173,13 @@ internal sealed class StorageTranslator(ComposeProject project, IProjectFiles fi
         {
             if (_kept.FindMount(use.Source, sources) is not { } kept)
                 continue;
-            _uses[index] = use with { Source = kept, IsKeptMount = true };
-            if (kept != use.Source)
-                use.Service.Note(use.At, "kept mount", $"{use.Relative} stays {kept}, which has its data. For another folder, write its absolute path.");
+            // This machine need not be the node, so only the operator can say that the folder has moved.
+            var mayHaveMoved = files.Find(kept) is null && files.Find(use.Source) is not null && !_shipped.IsEmptyFolder(use);
+            var source = mayHaveMoved && project.Stored is { MaySwitch: true } ? use.Source : kept;
+            _uses[index] = use with { Source = source, IsKeptMount = true };
+            var advice = mayHaveMoved ? "If that folder was moved here, add --switch-volumes." : "For another folder, write its absolute path.";
+            if (source != use.Source)
+                use.Service.Note(use.At, "kept mount", $"{use.Relative} stays {kept}, where the service has kept its data. {advice}");
         }
     }
 

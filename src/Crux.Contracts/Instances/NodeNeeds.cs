@@ -29,6 +29,13 @@ public static class NodeNeeds
         }
     }
 
+    /// <summary>Whether a node with these attributes consents to a path, and can say what it has there.</summary>
+    public static bool CanInspect(IDictionary<string, string> attributes, string path)
+    {
+        var grants = ConsentRules.NeedsOf(new() { Mounts = { new MountSpec { Source = path, ReadOnly = true } } }).Single();
+        return attributes.ContainsKey(CurrentLauncher) && grants.Exists(grant => attributes.ContainsKey(ConsentPrefix + grant));
+    }
+
     /// <summary>Whether an attribute is one of these, and not an operator's.</summary>
     public static bool IsOwn(string attribute) =>
         attribute is InitAttribute or ImageSettings or CurrentLauncher || attribute.StartsWith(ConsentPrefix, StringComparison.Ordinal);

@@ -25,9 +25,7 @@ public sealed class HostMounts : IDisposable
         var opened = new HostMounts();
         if (!ConsentRules.NeedsOf(container).Any())
             return opened;
-        var consent = file.Read();
-        if (ConsentRules.FindMissing(container, consent.Grants) is { } missing)
-            throw new InstanceRefusedException($"This node does not consent to '{missing}'. Add that line to {file.Location}. {consent.Problem}".TrimEnd());
+        var consent = DemandConsent(container, file);
         try
         {
             foreach (var mount in container.Mounts)
@@ -79,6 +77,23 @@ public sealed class HostMounts : IDisposable
     }
 
     public void Dispose() => _mounts.Concat(_devices).ToList().ForEach(it => it.Item2.Dispose());
+
+    /// <summary>Opens the source of one mount, as a start would.</summary>
+    /// <exception cref="InstanceRefusedException">The node does not consent, or the path is missing or leads elsewhere.</exception>
+    public static SafeFileHandle OpenSource(MountSpec mount, ConsentFile file)
+    {
+        if (!ConsentRules.IsPlainPath(mount.Source))
+            throw new InstanceRefusedException("The path of a mount must be absolute, and may not contain '..'.");
+        return OpenSource(mount, isDevice: false, DemandConsent(new() { Mounts = { mount } }, file).Grants);
+    }
+
+    private static Consent DemandConsent(ContainerSpec container, ConsentFile file)
+    {
+        var consent = file.Read();
+        return ConsentRules.FindMissing(container, consent.Grants) is { } missing
+            ? throw new InstanceRefusedException($"This node does not consent to '{missing}'. Add that line to {file.Location}. {consent.Problem}".TrimEnd())
+            : consent;
+    }
 
     private static SafeFileHandle OpenSource(MountSpec mount, bool isDevice, IEnumerable<string> grants)
     {

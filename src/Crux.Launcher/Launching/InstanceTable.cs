@@ -32,6 +32,7 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
     private readonly HashSet<uint> _users = [];
     private readonly KeyedLock _ids = new(), _volumeOwners = new();
     private readonly PortPool _ports = site.Ports;
+    private readonly MountSources _mounts = new(site.Consent);
 
     // The spec of each start that is under way.
     private readonly ConcurrentDictionary<string, InstanceSpec> _starting = new();
@@ -123,6 +124,8 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
             // After it counts as starting: either this sees a restore's commit, or the commit sees this.
             if (StorageUse.OwnerOf(spec) is { } owner)
                 site.Volumes.DemandSettled(owner, spec.WrittenPaths());
+            // Likewise, of two starts at once at least one sees the other.
+            _mounts.DemandNoTwin(spec, LiveSpecs.Select(other => (other, (IDictionary<string, string>?)Find(other.Id)?.Stored.MountIds)));
             site.Artifacts.Ensure(spec, archive);
             Container.AddImageCheck(spec, site.Artifacts);
             Replace(previous, call, address, announce);
@@ -285,6 +288,7 @@ public sealed class InstanceTable(LauncherSite site, Action changed)
         var folder = new InstanceFolder(Path.Combine(site.Instances, call.Spec.Id));
         var stored = new StoredSpec { Version = Wire.Version, Start = call, User = previous?.Stored.User ?? VolumeUserOf(call.Spec) ?? DrawUser(call.Spec) };
         stored.MainBlock = call.Spec.Beside is { } beside && Find(beside.Id) is { Spec.Image: true } main ? main.Stored.User : 0;
+        stored.MountIds.Add(_mounts.Identify(call.Spec));
         var created = new List<VolumeId>();
         foreach (var (service, addresses) in previous?.Stored.Start.Addresses ?? [])
             call.Addresses.TryAdd(service, addresses);

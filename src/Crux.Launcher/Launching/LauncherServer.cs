@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Crux.Contracts;
 using Crux.Contracts.Instances;
+using Crux.Launcher.Containers;
 using Crux.Launcher.Disks;
 using Crux.Launcher.Protocol;
 using Crux.Linux;
@@ -165,6 +166,8 @@ internal sealed class LauncherServer(LauncherSite site, Supervisor supervisor)
             case Request.CallOneofCase.UnpackImage:
                 supervisor.Table.Awaited.Unpack(request.UnpackImage, ReceiveArchive(stream));
                 break;
+            case Request.CallOneofCase.InspectMount:
+                return new() { Mount = new MountSources(site.Consent).Inspect(request.InspectMount) };
             case Request.CallOneofCase.Stop:
                 supervisor.Table.Stop(request.Stop);
                 break;

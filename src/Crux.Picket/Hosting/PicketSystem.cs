@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Crux.Contracts;
 using Crux.Contracts.Instances;
 using Crux.Launcher.Containers;
 using Crux.Launcher.Disks;
@@ -182,6 +183,16 @@ public sealed class PicketSystem : INodeSystem, IPicket, IDisposable
         {
             _starts.Release();
         }
+    }
+
+    /// <inheritdoc/>
+    public async Task<MountState> InspectMountAsync(MountSpec mount, CancellationToken cancellationToken)
+    {
+        _launcher.Demand();
+        await _launcher.WhenAsync(1, cancellationToken);
+        return LauncherVersion.Of(Last) < ProtocolVersion.Current
+            ? new()
+            : (await _launcher.AskAsync(new Request { InspectMount = mount }, cancellationToken)).Mount;
     }
 
     /// <inheritdoc/>

@@ -22,6 +22,7 @@ public sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup cha
     private readonly IPastiche _pastiche = node.Get<IPastiche>();
     private readonly RolloutWitness _witness = new(node, changed);
     private readonly ImageUnpacker _unpacker = new(node, changed);
+    private readonly MountSurveyor _surveyor = new(node.Get<IPicket>(), node.Clock.Time, changed);
     private readonly Lock _gate = new();
     private readonly Wakeup _wakeup = new(node.Clock.Time);
     private readonly TaskCompletionSource _adopted = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -45,7 +46,7 @@ public sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup cha
         Update(() => _witness.Take(machine.Duties));
         node.Reeve.Shadowing = machine.Duties.Shadowing.ToHashSet();
         return Loops.UntilFirstEndsAsync(
-            cancellationToken, FollowPicketAsync, StepAsync, _witness.RunAsync, _unpacker.RunAsync, token => moves.RunAsync(changed.Set, token));
+            cancellationToken, FollowPicketAsync, StepAsync, _witness.RunAsync, _unpacker.RunAsync, _surveyor.RunAsync, token => moves.RunAsync(changed.Set, token));
     }
 
     public List<string> ListNeeded()
@@ -67,6 +68,7 @@ public sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup cha
                 if ((problem.Length > 0 ? problem : _unpacker.ResultOf(key)) is { } result)
                     report.Prepared[key] = result;
             }
+            _surveyor.AddTo(report);
             return _witness.AddTo(report);
         }
     }
@@ -91,6 +93,7 @@ public sealed class DeanDriver(DeanMachine machine, ShareStore store, Wakeup cha
             machine.Share = share;
             _prepared = prepared ?? [];
             _unpacker.Take(machine.Duties);
+            _surveyor.Take(machine.Duties);
         });
         _witness.Take(machine.Duties);
         moves.Take(machine.Duties.Moves);

@@ -8,7 +8,7 @@ using Crux.Scheduling;
 
 namespace Crux.Placement.Dean;
 
-/// <summary>Unpacks the images of <see cref="Duties.Unpack"/>, so that no instance is stopped for one that is not ready.</summary>
+/// <summary>Unpacks the images of <see cref="Duties.Unpack"/>, and checks their mounts, so that no instance is stopped for one that can't start.</summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class ImageUnpacker(NodeContext node, Wakeup changed)
 {
@@ -22,7 +22,7 @@ internal sealed class ImageUnpacker(NodeContext node, Wakeup changed)
     public void Take(Duties duties)
     {
         lock (_gate)
-            _wanted = duties.Unpack.ToDictionary(it => it.Key, it => _wanted.GetValueOrDefault(it.Key) ?? new Work([.. it.Value.Checksums]));
+            _wanted = duties.Unpack.ToDictionary(it => it.Key, it => _wanted.GetValueOrDefault(it.Key) ?? new Work(it.Value));
         _wakeup.Set();
     }
 
@@ -58,9 +58,11 @@ internal sealed class ImageUnpacker(NodeContext node, Wakeup changed)
         try
         {
             var paths = new List<string>();
-            foreach (var sum in work.Checksums)
+            foreach (var sum in work.Files.Checksums)
                 paths.Add(await node.Get<IPastiche>().FetchAsync(Checksum.Parse(sum), cancellationToken));
-            await node.Get<IPicket>().UnpackAsync(work.Checksums.FirstOrDefault(""), paths, cancellationToken);
+            await node.Get<IPicket>().UnpackAsync(work.Files.Checksums.FirstOrDefault(""), paths, cancellationToken);
+            foreach (var mount in work.Files.Mounts.TakeWhile(_ => result.Length == 0))
+                result = (await node.Get<IPicket>().InspectMountAsync(mount, cancellationToken)).Problem;
         }
         catch (Exception problem) when (problem is IOException or InstanceRefusedException { InnerException: not null })
         {
@@ -76,9 +78,9 @@ internal sealed class ImageUnpacker(NodeContext node, Wakeup changed)
         changed.Set();
     }
 
-    private sealed class Work(List<string> checksums)
+    private sealed class Work(ImageFiles files)
     {
-        public List<string> Checksums => checksums;
+        public ImageFiles Files => files;
 
         public string? Result { get; set; }
     }

@@ -55,5 +55,6 @@ public sealed class ReportCodec
         Restarted = rest.Restarted,
         Followed = { rest.Followed },
         Prepared = { rest.Prepared },
+        Surveyed = { rest.Surveyed },
     };
 }

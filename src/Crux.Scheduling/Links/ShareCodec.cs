@@ -64,6 +64,7 @@ public sealed class ShareCodec
         Fetch = { current.Fetch },
         Prepare = { current.Prepare },
         Unpack = { current.Unpack },
+        Survey = { current.Survey },
         Moves = { current.Moves },
         Keep = { versions.Keep },
         FilesDigests = { versions.FilesDigests },

@@ -1,4 +1,5 @@
 using Crux.Contracts.Info;
+using Crux.Contracts.Instances;
 using Crux.Intent;
 using Crux.Intent.Muster;
 using Crux.Intent.Snapshots;
@@ -24,11 +25,24 @@ internal static class Garbage
             .Concat(intent.Updates.Keys.Where(name => !catalog.Services.ContainsKey(name)).Select(name => IntentKeys.Updates + name))
             .Concat(intent.Moves.Keys.Where(owner => MoveRecords.BindingsOf(intent, owner).Count == 0).Select(owner => IntentKeys.Moves + owner))
             .Concat(intent.LastImages.Keys.Where(name => !KeepsLastImage(name, catalog)).Select(name => IntentKeys.LastImages + name))
+            .Concat(FindInheritedMounts(catalog).Select(id => IntentKeys.Mounts + id))
             .Concat(JobCalendar.FindUnused(intent));
         var records = keys.Select(key => new InfoWrite(key, null)).Concat(EnvoyBoard.FindUnused(catalog));
         return rollouts.Select(name => RemoveRollout(name, intent))
             .Concat(records.Select(write => new InfoTransaction([], [write])))
             .Concat(FindDocuments(intent, nowUnixMs));
+    }
+
+    // After a rename, the binding of the new name says where the same data is.
+    private static IEnumerable<string> FindInheritedMounts(Catalog catalog)
+    {
+        var byListed = catalog.Intent.Mounts.Where(it => it.Value.Created)
+            .ToLookup(it => VolumeId.TryParse(it.Key, out var id) && catalog.Services.ContainsKey(id.Service));
+        var inUse = byListed[true].Select(PlaceOf).ToHashSet();
+        return byListed[false].Where(it => inUse.Contains(PlaceOf(it))).Select(it => it.Key);
+
+        static (string Horde, NodeId Node, string Path) PlaceOf(KeyValuePair<string, VolumeBinding> mount) =>
+            (HordeNames.HordeOf(mount.Key), VolumeBook.NodeOf(mount.Value), mount.Value.Path);
     }
 
     private static bool KeepsLastImage(string service, Catalog catalog) => !catalog.Services.ContainsKey(service)

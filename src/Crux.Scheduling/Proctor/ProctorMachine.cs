@@ -110,7 +110,9 @@ public sealed class ProctorMachine
             _holds.Expected.Review();
         if (before is not { AwaySince: null } || isFirst)
             _shares.MarkConnected(from);
-        if (before is not null && (!before.Report.Fetched.Equals(report.Fetched) || !before.Report.Prepared.Equals(report.Prepared)))
+        var hasSameAnswers = before?.Report is not { } earlier
+            || (earlier.Fetched.Equals(report.Fetched) && earlier.Prepared.Equals(report.Prepared) && earlier.Surveyed.Equals(report.Surveyed));
+        if (!hasSameAnswers)
             touched.UnionWith(_shares.ServicesWithDutiesOn(from));
         // Only a rollout asks who calls a service.
         var called = report.Followed.Except(before is { AwaySince: null } ? before.Report.Followed : []);

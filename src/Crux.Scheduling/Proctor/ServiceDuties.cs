@@ -1,3 +1,5 @@
+using Crux.Contracts.Instances;
+using Crux.Intent.Lists;
 using Crux.Intent.Snapshots;
 using Crux.Khan.Planning;
 using Crux.Scheduling.Nodes;
@@ -29,9 +31,14 @@ internal static class ServiceDuties
             On(node).Prepare[ServiceFacts.PrepareKeyOf(service)] = program;
         // Root does the unpacking, so it gets no image whose signature has failed.
         foreach (var node in step.Prepares.Where(_ => service.IsImage && facts.Signatures.CheckService(service) is null))
-            On(node).Unpack[ServiceFacts.PrepareKeyOf(service)] = new ImageFiles { Checksums = { service.Checksums } };
+            On(node).Unpack[ServiceFacts.PrepareKeyOf(service)] = new ImageFiles { Checksums = { service.Checksums }, Mounts = { MountsOf(service) } };
+        foreach (var node in facts.Mounts.Survey is { IsNeeded: true } survey ? survey.Nodes : [])
+            On(node.Id).Survey.AddRange(facts.Mounts.Survey!.Paths);
         return duties;
 
         Duties On(NodeId node) => duties.TryGetValue(node, out var known) ? known : duties[node] = new Duties();
     }
+
+    private static IEnumerable<MountSpec> MountsOf(ListedService service) => service.Statement.Program.Container.Mounts
+        .Select(mount => new MountSpec { Source = mount.Source, Target = mount.Target, ReadOnly = mount.IsReadOnly });
 }

@@ -142,6 +142,7 @@ internal sealed class ShareComposer(ulong epoch)
             Fetch = { Checksums(asked.SelectMany(it => it.Fetch)) },
             Prepare = { asked.SelectMany(it => it.Prepare).ToDictionary() },
             Unpack = { asked.SelectMany(it => it.Unpack).ToDictionary() },
+            Survey = { asked.SelectMany(it => it.Survey).Distinct() },
             Moves = { asked.SelectMany(it => it.Moves) },
             Keep = { Checksums(versions.SelectMany(version => version.Checksums)) },
             Shadowing = { _shadowing.All },

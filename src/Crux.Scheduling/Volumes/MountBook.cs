@@ -20,6 +20,7 @@ public sealed class MountBook
     private readonly Catalog _catalog;
     private readonly NodeBook _book;
     private readonly List<MountLine> _mounts;
+    private readonly Lazy<MountSurvey?> _survey;
 
     /// <summary>Also those of paths that the service no longer mounts.</summary>
     private readonly Dictionary<VolumeId, VolumeBinding> _bindings = [];
@@ -32,6 +33,7 @@ public sealed class MountBook
         _service = service;
         _catalog = catalog;
         _book = book;
+        _survey = new(PlanSurvey, isThreadSafe: false);
         _mounts = catalog.Intent.BindingMountsOf(service);
         if (_mounts.Count == 0)
             return;
@@ -59,27 +61,26 @@ public sealed class MountBook
     /// <summary>Whether a claim waits for another service. No event of that one concerns this service, so it must look again.</summary>
     public bool AwaitsWriter { get; private set; }
 
+    /// <summary>Null if a binding or an instance says where the files are, or if each node has its own.</summary>
+    public MountSurvey? Survey => _survey.Value;
+
     private IntentSnapshot Intent => _catalog.Intent;
 
     /// <summary>Where a new instance finds the files that it shares with others; null if it shares none.</summary>
     public SharedPaths? FindSharedPaths()
     {
-        var mounts = Intent.MountsOf(_service).Where(it => it.IsStorage || Intent.UsersOf(_service, it).Any()).ToList();
+        var mounts = ListShared();
         if (mounts.Count == 0)
             return null;
-
-        // Any service's binding counts, so that the data is found again after a rename, or from another list.
-        var homes = Intent.Mounts
-            .Where(it => it.Value.Created && mounts.Exists(mount => MountLine.Overlap(mount.Source, it.Value.Path)))
-            .Where(it => VolumeId.TryParse(it.Key, out var id) && HordeNames.HordeOf(id.Service) == _service.Horde)
-            .Select(it => (VolumeBook.NodeOf(it.Value), $"the mount {it.Key} has its data on {it.Value.Node}"));
         var users = mounts.SelectMany(mount => Intent.UsersOf(_service, mount)).Distinct();
-        return new(mounts[0].Source, [.. homes], [.. users]);
+        return new(mounts[0].Source, [.. Survey?.Homes ?? FindHomes(mounts)], [.. users]);
     }
 
     /// <summary>Asks for the mounts of an instance. Returns what it waits for; null if it may start.</summary>
     public string? Claim(Slot slot)
     {
+        if (Survey?.Demand() is { } silent)
+            return silent;
         if (_mounts.Count == 0)
             return null;
 
@@ -121,6 +122,23 @@ public sealed class MountBook
 
     // A stopped instance does not count: it may be from before the operator has released the mount.
     private static bool HasRun(InstanceRecord record) => record.Report is { Started: true } && !record.HasExited;
+
+    private List<MountLine> ListShared() => [.. Intent.MountsOf(_service).Where(it => it.IsStorage || Intent.UsersOf(_service, it).Any())];
+
+    // Any service's binding counts, so that the data is found again after a rename, or from another list.
+    private IEnumerable<(NodeId Node, string Rule)> FindHomes(List<MountLine> mounts) => Intent.Mounts
+        .Where(it => it.Value.Created && mounts.Exists(mount => MountLine.Overlap(mount.Source, it.Value.Path)))
+        .Where(it => VolumeId.TryParse(it.Key, out var id) && HordeNames.HordeOf(id.Service) == _service.Horde)
+        .Select(it => (VolumeBook.NodeOf(it.Value), $"the mount {it.Key} has its data on {it.Value.Node}"));
+
+    private MountSurvey? PlanSurvey()
+    {
+        var mounts = ListShared();
+        var isFree = mounts.Count > 0 && _homes.Count == 0 && _service.Statement is { On: null, Apart.Count: 0, Program.Beside: null };
+        return isFree && _book.InstancesOf(_service.Name).Count == 0 && !FindHomes(mounts).Any()
+            ? MountSurvey.Of([.. mounts.Select(mount => mount.Source).Distinct()], _book)
+            : null;
+    }
 
     private VolumeBinding NewBinding(MountLine mount, NodeId node, bool hasRun) => new()
     {

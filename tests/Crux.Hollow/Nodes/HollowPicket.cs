@@ -45,6 +45,8 @@ internal sealed class HollowPicket(NodeContext node) : INodeSystem, IPicket
 
     public Task UnpackAsync(string image, IReadOnlyList<string> paths, CancellationToken cancellationToken) => Task.CompletedTask;
 
+    public Task<MountState> InspectMountAsync(MountSpec mount, CancellationToken cancellationToken) => Task.FromResult(new MountState());
+
     public Task StartAsync(InstanceSpec spec, IReadOnlyList<string> paths, CancellationToken cancellationToken) => Change(() =>
     {
         if (_instances.GetValueOrDefault(spec.Id) is null or { Phase: InstancePhase.Stopped })

@@ -55,6 +55,9 @@ internal sealed class SimulatedNode(int number)
     /// <summary>The paths of programs that are not installed on it.</summary>
     public HashSet<string> Lacks { get; } = [];
 
+    /// <summary>The paths at which it has files before any instance has run.</summary>
+    public HashSet<string> FilledPaths { get; } = [];
+
     /// <summary>Why its share can't be written; null if it can.</summary>
     public string? DiskProblem { get; set; }
 
@@ -137,6 +140,7 @@ internal sealed class SimulatedNode(int number)
         report.Fetched.Add(Dean.Duties.Fetch.Where(_ => !IsFetchStuck).ToDictionary(sum => sum, _ => ""));
         report.Moves = Disk.Report();
         report.Followed.AddRange(Calls);
+        report.Surveyed.Add(Dean.Duties.Survey.ToDictionary(path => path, FilledPaths.Contains));
         report.Prepared.Add(
             Dean.Duties.Prepare.ToDictionary(it => it.Key, it => DiskProblem ?? (Lacks.Contains(it.Value) ? "No such program." : "")));
         return report;

@@ -54,6 +54,33 @@ public sealed class DatabaseUpdateTests
         Assert.Matches(@"shop-db\.0\.mount-pgdata-\w+ +node1 +in-use +- +/\S+/pgdata", await shell.RunAsync("crux volume ls"));
     }
 
+    [Fact]
+    public async Task A_moved_or_linked_folder_gets_no_second_writer_and_stops_no_database()
+    {
+        Assert.SkipUnless(OperatorShell.IsMachinesRoot, "Containers need the machine's root.");
+        await using var flock = await RunningFlock.CreateAsync(1);
+        var shell = await StartAsync(flock);
+        const string Sql = "crux exec wiki-db -- psql -h 127.0.0.1 -U postgres -qAtc";
+        await shell.RunAsync($"""
+            mkdir wiki; mv pgdata wiki; sed '/^name:/d; /^  writer:/,$d' compose.yaml >wiki/compose.yaml
+            crux apply wiki/compose.yaml --wait
+            {Sql} 'create table pages as select 7 as n'
+            """);
+        var started = await shell.RunAsync($"{Sql} 'select pg_postmaster_start_time()'");
+
+        Assert.Matches(@"already\s+writes", await shell.RunAsync("ln -s wiki link; crux apply link/compose.yaml --wait", expected: 1));
+        await shell.RunAsync("crux delete link --wait");
+        Assert.Matches(@"already\s+writes", await shell.RunAsync("mv wiki prod; crux apply prod/compose.yaml --wait", expected: 1));
+        await shell.RunAsync("crux delete prod --wait");
+        const string Update = "ZONE=CET crux apply prod/compose.yaml --project-name wiki --wait";
+        Assert.Matches(@"moved\s+here,\s+add\s+--switch-volumes", await shell.RunAsync(Update, expected: 1));
+        Assert.Equal(started, await shell.RunAsync($"{Sql} 'select pg_postmaster_start_time()'"));
+
+        await shell.RunAsync($"{Update} --switch-volumes");
+        Assert.Equal("7\n", await shell.RunAsync($"{Sql} 'select n from pages'"));
+        Assert.Matches(@"/prod/pgdata.* snapshot", await shell.RunAsync("crux lists wiki"));
+    }
+
     private static List<int> Numbers(string lines) =>
         [.. lines.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => int.Parse(line, CultureInfo.InvariantCulture))];
 

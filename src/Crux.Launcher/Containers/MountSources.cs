@@ -1,0 +1,69 @@
+using Crux.Contracts.Instances;
+using Crux.Linux;
+
+namespace Crux.Launcher.Containers;
+
+/// <summary>Looks at the paths of the node that containers mount, and only at those to which the node consents.</summary>
+internal sealed class MountSources(ConsentFile consent)
+{
+    public MountState Inspect(MountSpec mount)
+    {
+        try
+        {
+            using var source = HostMounts.OpenSource(mount, consent);
+            var path = source.ProcPath();
+            // A new file system has that folder, and no data.
+            var hasFiles = !Directory.Exists(path) || Directory.EnumerateFileSystemEntries(path).Any(entry => Path.GetFileName(entry) != "lost+found");
+            return new() { HasFiles = hasFiles };
+        }
+        catch (InstanceRefusedException refusal)
+        {
+            return new() { Problem = refusal.Message };
+        }
+    }
+
+    /// <summary>By their targets, what tells the sources of the writable mounts from all other files, whatever path leads there.</summary>
+    public Dictionary<string, string> Identify(InstanceSpec spec)
+    {
+        var ids = new Dictionary<string, string>();
+        foreach (var mount in WritableOf(spec))
+        {
+            if (IdOf(mount) is { } id)
+                ids[mount.Target] = id;
+        }
+        return ids;
+    }
+
+    /// <summary>Refuses a second writer that proctor can't recognize, because a folder was renamed, or a link leads to it.</summary>
+    /// <param name="others">The live instances, each with what <see cref="Identify"/> said at its start.</param>
+    /// <exception cref="InstanceRefusedException">Another instance has the same files at the same place, by another path.</exception>
+    public void DemandNoTwin(InstanceSpec spec, IEnumerable<(InstanceSpec Spec, IDictionary<string, string>? Ids)> others)
+    {
+        var twins =
+            from mount in WritableOf(spec)
+            from other in others
+            from theirs in WritableOf(other.Spec)
+            where theirs.Target == mount.Target && theirs.Source != mount.Source
+            let id = IdOf(mount)
+            where id is not null && (id == IdOf(theirs) || other.Ids?.Contains(new(theirs.Target, id)) is true)
+            select $"{other.Spec.Instance} already writes to {mount.Source}, which it knows as {theirs.Source}, and a second writer "
+                + "would destroy a database. Stop it first. If two writers are safe, give both the same path, with 'shared'.";
+        if (twins.FirstOrDefault() is { } refusal)
+            throw new InstanceRefusedException(refusal);
+    }
+
+    private static IEnumerable<MountSpec> WritableOf(InstanceSpec spec) => spec.Container?.Mounts.Where(mount => !mount.ReadOnly) ?? [];
+
+    private string? IdOf(MountSpec mount)
+    {
+        try
+        {
+            using var source = HostMounts.OpenSource(mount, consent);
+            return DirectoryEntries.Inspect(source, "\0"u8) is { } status ? $"{status.Device:x}:{status.Inode:x}" : null;
+        }
+        catch (InstanceRefusedException)
+        {
+            return null;
+        }
+    }
+}
